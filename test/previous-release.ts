@@ -4,7 +4,7 @@
  * command line and the launcher.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { extractSources, LAST_RELEASE } from './harness/releases.ts';
@@ -15,10 +15,23 @@ const OUTSIDE = /^(conformance|launcher|auth|tool)\/.*\.test\.ts$/;
 /** These run the release's own sources in their process, or compare its manual with a list of all commands. */
 const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
-/** It has tools older than the last release read this version's backups, which they no longer need to. */
-const OUTDATED = 'tool/backup-versions.nightly.test.ts';
-/** Its configuration has an empty `allow` list, which is now refused. */
-const REFUSED = 'conformance/permissions.long.test.ts';
+/** Tests that expect what the changelog names as changed: each one's file, and the beginning of its title. */
+const OUTDATED: readonly (readonly [file: string, title: string])[] = [
+  // A client is disconnected without an error while the callout service is away.
+  ['auth/callout.long', 'the auth callout service accepts clients'],
+  // An empty answer no longer ends a `stream` response.
+  ['conformance/accounts.long', 'a singleton service can answer once'],
+  // Tools before 0.6.0 no longer have to read this version's backups.
+  ['tool/backup-versions.nightly', 'the old tool restores the current chain'],
+  // Gets are linearizable by default, so `--reads plain` now stores a setting.
+  ['tool/dead-letters.nightly', 'options set and remove the settings'],
+  // A backup needs `--map-account` in another account, and behind an API prefix.
+  ['tool/import.long', 'a backup is a source as well'],
+  ['tool/restore.nightly', 'a restore that the server gives up begins again'],
+  ['tool/silent-streams.nightly', 'a backup fails, saves the other streams'],
+  // The error for a file in an unknown encoding has other words.
+  ['tool/streams.long', 'configuration files are read in UTF-8 and UTF-16'],
+];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
 
@@ -36,8 +49,11 @@ try {
   for (const module of ENTRANCES) {
     writeFileSync(join(checkout, 'src', module, 'index.ts'), `export * from '../../current/${module}/index.ts';\n`);
   }
+  for (const [file, title] of OUTDATED) editTest(file, `test('${title}`, `test.skip('${title}`);
+  // An empty `allow` list is refused. All tests of this file share the configuration, so it gets the upgrade's step.
+  editTest('conformance/permissions.long', 'publish: [], subscribe { allow: [] }', 'publish: ">", subscribe: ">"');
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
-    .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file) && file !== OUTDATED && file !== REFUSED)
+    .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
     .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
   if (files.length === 0) throw new Error(`no test file's path contains ${filters.join(' or ')}`);
   console.log(`Running ${files.length} test files of ${version} (${commit}) against this build.`);
@@ -45,4 +61,11 @@ try {
   process.exitCode = spawnSync(process.execPath, runner, { cwd: checkout, stdio: 'inherit' }).status ?? 1;
 } finally {
   rmSync(checkout, { recursive: true, force: true });
+}
+
+function editTest(file: string, text: string, replacement: string): void {
+  const path = join(checkout, 'test', `${file}.test.ts`);
+  const source = readFileSync(path, 'utf8');
+  if (!source.includes(text)) throw new Error(`${file} of ${version} no longer has: ${text}`);
+  writeFileSync(path, source.replace(text, replacement));
 }
