@@ -213,10 +213,20 @@ export class HeldGroups {
     for (const group of await host.storedGroups()) {
       // A lower number that the catalogue doesn't list may be that of a lost stream. It stays, unless the catalogue has
       // recorded its deletion, or that has begun here.
-      const isDeleted = catalogue.wasDeleted(host.nameOf(group) ?? '') || host.isPartlyDeleted(group);
-      if (!catalogue.isGone(group) || isDeleted) this.#due.add(group);
+      if (!catalogue.isGone(group) || host.isPartlyDeleted(group) || this.#wasDeleted(group)) this.#due.add(group);
     }
     this.#next();
+  }
+
+  /** False if the disk doesn't return the group's name. The next start asks again. */
+  #wasDeleted(group: GroupId): boolean {
+    const { host, catalogue } = this.#options;
+    try {
+      return catalogue.wasDeleted(host.nameOf(group) ?? '');
+    } catch (error) {
+      if (isFailedRead(error) || isCorruption(error)) return false;
+      throw error;
+    }
   }
 
   #reviewAll(): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { StorageError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { HeldGroups, type HeldGroupsOptions } from '../../src/cluster/held-groups.ts';
 import type { GroupId } from '../../src/raft/index.ts';
@@ -51,6 +52,7 @@ test('a group for which a client waits is opened next, and the others follow eve
 
 test('of the groups that the catalogue no longer lists, a start deletes only those whose deletion it records', async () => {
   const stored = new Map([
+    [1, 'unreadable'],
     [2, 'deleted'],
     [3, 'lost'],
   ]);
@@ -66,7 +68,10 @@ test('of the groups that the catalogue no longer lists, a start deletes only tho
     },
     catalogueIsCurrent: () => Promise.resolve(),
     host: {
-      nameOf: (id: GroupId) => stored.get(id),
+      nameOf(id: GroupId) {
+        if (stored.get(id) === 'unreadable') throw new StorageError('STORAGE_READ', 'reading the database failed');
+        return stored.get(id);
+      },
       isStored: (id: GroupId) => stored.has(id),
       isPartlyDeleted: () => false,
       storedGroups: () => Promise.resolve([...stored.keys()]),
@@ -79,5 +84,5 @@ test('of the groups that the catalogue no longer lists, a start deletes only tho
   } as unknown as HeldGroupsOptions);
   await groups.start();
   await nextTurn();
-  assert.deepEqual([...stored.values()], ['lost']);
+  assert.deepEqual([...stored.values()], ['unreadable', 'lost']);
 });
