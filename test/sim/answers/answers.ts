@@ -6,7 +6,6 @@
  */
 import { join } from 'node:path';
 import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';
-import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import type { RawClient, Reply } from '../../rig/raw-client.ts';
 import { checkCauses } from '../causes/causes.ts';
 import { checkAtRest } from '../epilogue/at-rest.ts';
@@ -40,7 +39,7 @@ export const PROMPT_MS = 80;
 /** A call waits for the publishes before it, and under small limits each of them is committed alone. */
 const COMMIT_MS = 2;
 /** Captures the name of the stream. */
-const DIRECT_GET = /\.DIRECT\.GET\.([^.]*)/;
+const DIRECT_GET = /\.DIRECT\.GET\./;
 const UNDISTURBED = `jetstream { store_dir: "${STORE_DIRECTORY}" }, authorization { user: app, password: secret }`;
 
 const program = new NodeProgram<typeof Questioner>(join(import.meta.dirname, 'questioner.ts'));
@@ -122,7 +121,7 @@ async function playScenarios(stage: Stage, questioner: typeof Questioner, { node
   }
 }
 
-function expectPromptAnswers(client: RawClient, { world, inspector }: Stage, complain: Complain): void {
+function expectPromptAnswers(client: RawClient, { world }: Stage, complain: Complain): void {
   const [publish, request] = [client.publish.bind(client), client.request.bind(client)];
   let unanswered = 0;
   client.publish = (...message) => {
@@ -130,22 +129,19 @@ function expectPromptAnswers(client: RawClient, { world, inspector }: Stage, com
     publish(...message);
   };
   client.request = async (subject, ...rest) => {
-    const stream = DIRECT_GET.exec(subject)?.[1] ?? '';
-    const [askedMs, queuedMs, offers] = [world.nowMs, unanswered * COMMIT_MS, inspector.checkpointOffersOf(stream)];
+    const [askedMs, queuedMs] = [world.nowMs, unanswered * COMMIT_MS];
     const replies = await request(subject, ...rest);
     const tookMs = world.nowMs - askedMs;
     unanswered = 0;
-    const wasCheckpointOffered = inspector.checkpointOffersOf(stream) > offers;
-    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!, wasCheckpointOffered))
+    if (replies.length > 0 && tookMs > queuedMs + limitMsOf(subject, replies[0]!))
       complain(`${subject} has taken ${tookMs.toFixed(0)} ms`);
     return replies;
   };
 }
 
-function limitMsOf(subject: string, { headers }: Reply, wasCheckpointOffered: boolean): number {
+function limitMsOf(subject: string, { headers }: Reply): number {
   if (subject.includes('.MSG.NEXT.')) return Infinity;
   if (!DIRECT_GET.test(subject) || !headers.startsWith('NATS/1.0 503')) return PROMPT_MS;
-  // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit. With
-  // the short logs of these runs it may then need a checkpoint, which is read after the next update of the index.
-  return PROMPT_MS + HEARTBEAT_MS + (wasCheckpointOffered ? INDEX_GATHERING_MS : 0);
+  // A follower catches up before it refuses, and without `allow_direct` only a heartbeat tells it the last commit.
+  return PROMPT_MS + HEARTBEAT_MS;
 }

@@ -8,7 +8,6 @@ import { type GroupStatus, META_GROUP } from '../../../src/raft/index.ts';
 import { MemoryLoss } from '../../../src/raft/group/repair/memory-loss.ts';
 import { DiskWait } from '../../../src/storage/disk-wait.ts';
 import { GroupStorage } from '../../../src/storage/index.ts';
-import { INDEX_GATHERING_MS } from '../../../src/storage/time-limits.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
 import { PROMPT_MS } from '../answers/answers.ts';
@@ -107,7 +106,7 @@ scenario('a follower reports the position of a checkpoint only when it has its s
 });
 
 scenario(
-  'a spare follower that needs a checkpoint refuses a direct get after a heartbeat and an update of the index',
+  'a spare follower needs no checkpoint, and refuses a direct get within a heartbeat',
   { ...SHORT_LOGS, isTestOnly: true },
   async (stage) => {
     const { world, inspector } = stage;
@@ -115,16 +114,14 @@ scenario(
     follower.volume.syncMs = 5;
     const client = stage.client('reader', { node: follower });
     await client.connected();
-    let longestMs = 0;
     for (let messages = 1; messages <= 60; messages++) {
       for (let left = messages; left > 0; left--) await client.request('S', 'x');
-      const [askedMs, offers] = [world.nowMs, inspector.checkpointOffersOf('S')];
+      const askedMs = world.nowMs;
       assert.equal((await client.request('$JS.API.DIRECT.GET.S', '{"seq":1}'))?.status, 503);
       const tookMs = world.nowMs - askedMs;
-      assert.ok(tookMs < HEARTBEAT_MS + INDEX_GATHERING_MS, `it took ${tookMs} ms`);
-      if (inspector.checkpointOffersOf('S') > offers) longestMs = Math.max(longestMs, tookMs);
+      assert.ok(tookMs < HEARTBEAT_MS + PROMPT_MS, `it took ${tookMs} ms`);
     }
-    assert.ok(longestMs > PROMPT_MS + HEARTBEAT_MS, 'no answer has waited for the index');
+    assert.equal(inspector.checkpointOffersOf('S'), 0);
   },
 );
 
