@@ -39,9 +39,9 @@ export class DueErasures {
   }
 
   /** Starts a round if one is due. Call it regularly. */
-  review(isBeingDeleted: (group: GroupId) => boolean): void {
+  review(mayBePartlyDeleted: (group: GroupId) => boolean): void {
     if (this.#due.size === 0 || this.#round !== undefined || this.#runtime.monotonicMs() < this.#retryAtMs) return;
-    const groups = [...this.#due].filter((group) => !isBeingDeleted(group));
+    const groups = [...this.#due].filter((group) => !mayBePartlyDeleted(group));
     if (groups.length > 0) void this.#erase(groups);
   }
 

@@ -681,6 +681,21 @@ test('a destroyed group leaves no data on the disk', async () => {
   assert.deepEqual(await node.host!.storedGroups(), []);
 });
 
+test('a host continues if the disk fails its reads while a group is deleted and erased', async (context) => {
+  const cluster = await HostCluster.started({ nodes: 1, scriptedDisks: true });
+  const [node] = cluster.nodes as [TestNode];
+  await cluster.publish('m');
+  const fail = (): never => {
+    throw new StorageError('STORAGE_READ', 'reading the database failed');
+  };
+  context.mock.method(node.disk, 'entriesIn', fail);
+  const { mock: reads } = context.mock.method(node.disk, 'read', fail);
+  const deletion = node.host!.destroyGroup(GROUP, { erases: true });
+  await cluster.settle('the deletion has failed', assert.rejects(deletion, { code: 'STORAGE_READ' }));
+  await cluster.time.run(3000);
+  assert.equal(reads.callCount(), 0, 'a timer must not read the disk, because nothing would catch a failure');
+});
+
 test('a stored group that is destroyed before it was opened is no longer awaited', async () => {
   const cluster = await HostCluster.started({ nodes: 1 });
   const [node] = cluster.nodes as [TestNode];
