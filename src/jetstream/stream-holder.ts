@@ -108,8 +108,8 @@ export class StreamHolder {
         };
         return { ...gate, holds };
       },
-      statusChanged: (group, status) => {
-        cluster.groupStatusChanged(group, status);
+      statusChanged: (group, status, groupName) => {
+        cluster.groupStatusChanged(group, status, groupName);
         route.leaderChanged(group);
       },
     });

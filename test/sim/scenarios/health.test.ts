@@ -1,5 +1,6 @@
 /** Tests what `/healthz` and the log say about stopped replicas, repaired stores, and streams that no client reaches. */
 import assert from 'node:assert/strict';
+import { StorageError } from '../../../src/base/errors.ts';
 import type { Group } from '../../../src/raft/group/group.ts';
 import { Host } from '../../../src/raft/host/host.ts';
 import { api, settledMembers } from '../clients/jetstream.ts';
@@ -26,17 +27,24 @@ async function assertProbesPass(stage: Stage, node: ServerNode): Promise<void> {
   for (const query of PROBES) assert.equal(await healthOf(stage, node, query), 'ok', JSON.stringify(query));
 }
 
-/** Stops the replica as an exception would. The log line is left out, because the simulator takes it for a bug. */
+/**
+ * Stops the replica as an exception would, while the disk doesn't return its description. The log line is left out,
+ * because the simulator takes it for a bug.
+ */
 function stopReplica(node: ServerNode, stream: string): void {
   const { host, catalogue } = node.server!.controlled.node!.cluster;
   const { group: id } = catalogue.stream(catalogue.accounts()[0]!, stream)!;
   const group = (privateOf(host, '#groups') as Map<number, Group>).get(id)!;
   assert.ok(host instanceof Host);
-  const { logger } = host;
-  const error = logger.error.bind(logger);
+  const { logger, stored } = host;
+  const [error, describe] = [logger.error.bind(logger), stored.describe.bind(stored)];
   logger.error = () => undefined;
+  stored.describe = () => {
+    throw new StorageError('STORAGE_READ', 'reading the database failed');
+  };
   host.groupFailed(group, new TypeError('a bug'));
   logger.error = error;
+  stored.describe = describe;
 }
 
 async function membersOf(stage: Stage, stream: string): Promise<ServerNode[]> {
