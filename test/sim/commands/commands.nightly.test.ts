@@ -237,7 +237,7 @@ killedAtEachRequest('an import of closed streams from a backup', async (trial) =
   for (const name of Object.keys(CONFIGS)) crew.keepPublishing([program], name);
   crew.keepWorking(program, 'JOBS.worker');
   await trial.killAndRepeat(
-    () => `import --from ${trial.directory(backups)}`,
+    () => `import --from ${trial.directory(backups)} --map-account OTHER=APP`,
     () => assertTold(trial),
   );
   await assertWhole(trial, crew);
