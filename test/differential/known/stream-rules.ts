@@ -134,7 +134,7 @@ export const STREAM_RULES: readonly KnownDifference[] = [
       after.stream?.config['subject_transform'] !== undefined,
   },
   {
-    row: 'Mirrors with `mirror_direct` answer direct gets of their origin only',
+    row: 'Mirrors with `mirror_direct` answer only',
     diverges: false,
     explains: (_, evidence) =>
       evidence.step.kind === 'directGet' &&
