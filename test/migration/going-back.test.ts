@@ -61,7 +61,10 @@ class Estate {
 
   async goBack(stream: string): Promise<string> {
     let notes = '';
-    for (const line of recipe) notes += await this.run(line, stream);
+    // The manual asks for this option if the old server doesn't tell the account of a login.
+    const mapping = this.there.info!.version.startsWith('2.9.') ? " --map-account '$G=$G'" : '';
+    for (const line of recipe)
+      notes += await this.run(line.startsWith('stream restore') ? line + mapping : line, stream);
     return notes;
   }
 }
