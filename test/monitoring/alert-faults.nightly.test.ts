@@ -197,7 +197,6 @@ test('alerts of a cluster: damage, servers that are gone, and leaders', async ()
         await waitFor(`a leader of ${stream}`, async () => (await asking.streams.info(stream)).cluster?.leader),
       );
     await jsm.streams.add({ name: 'WIDE', subjects: ['wide'], num_replicas: 3 });
-    await jsm.streams.add({ name: 'SINGLE', subjects: ['single'], num_replicas: 1 });
     const mark = 'a message that the disk will damage';
     await connection.jetstream(PATIENT).publish('wide', Buffer.concat([Buffer.from(mark), Buffer.alloc(LARGE_BYTES)]));
     await mustBeQuiet(
@@ -205,6 +204,8 @@ test('alerts of a cluster: damage, servers that are gone, and leaders', async ()
       ALERTS.map(({ name }) => name).filter((name) => name !== 'MillraceDiskAlmostFull'),
     );
 
+    await jsm.streams.add({ name: 'SINGLE', subjects: ['single'], num_replicas: 1 });
+    await mustFire(prometheus, 'MillraceStreamsUnreplicated');
     const owner = await leaderOf('SINGLE');
     const [damaged, other] = servers.nodes.filter((node) => node !== owner) as [ServerProcess, ServerProcess];
     await damaged.kill('SIGTERM');

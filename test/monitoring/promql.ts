@@ -225,6 +225,7 @@ function select(
 }
 
 function callFunction({ name, args }: Extract<Expression, { kind: 'call' }>, snapshots: readonly Snapshot[]): Value {
+  if (name === 'time') return snapshots.at(-1)!.atSeconds;
   const [range] = args;
   if (name.endsWith('_over_time') && range?.kind === 'selector') {
     const points = snapshots.flatMap((snapshot) => select(range, snapshot));
@@ -276,18 +277,26 @@ function aggregateValues(name: string, values: readonly number[]): number {
 }
 
 function combine(
-  { op, ignoring, on }: Extract<Expression, { kind: 'binary' }>,
+  { op, ignoring, on }: Pick<Extract<Expression, { kind: 'binary' }>, 'op' | 'ignoring' | 'on'>,
   left: Value,
   right: Value,
-): readonly Point[] {
+): Value {
+  if (typeof left === 'number') {
+    if (typeof right === 'number') return Number(calculate(op, left, right));
+    return combine(
+      { op, ignoring, on },
+      right.map(({ labels }) => ({ labels, value: left })),
+      right,
+    );
+  }
   const matchKey = (labels: Labels): string =>
     on === undefined ? keyOf(labels, ignoring) : JSON.stringify(on.map((label) => labels[label] ?? ''));
   const others =
     typeof right === 'number' ? undefined : new Map(right.map((point) => [matchKey(point.labels), point.value]));
   const isMatched = ({ labels }: Point): boolean => others?.has(matchKey(labels)) === true;
-  if (op === 'and' || op === 'unless') return vector(left).filter((point) => isMatched(point) === (op === 'and'));
-  if (op === 'or') return [...vector(left).filter((point) => !isMatched(point)), ...vector(right)];
-  return vector(left).flatMap(({ labels, value }) => {
+  if (op === 'and' || op === 'unless') return left.filter((point) => isMatched(point) === (op === 'and'));
+  if (op === 'or') return [...left.filter((point) => !isMatched(point)), ...vector(right)];
+  return left.flatMap(({ labels, value }) => {
     const other = typeof right === 'number' ? right : others?.get(matchKey(labels));
     if (other === undefined) return [];
     const result = calculate(op, value, other);

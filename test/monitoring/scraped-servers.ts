@@ -16,7 +16,7 @@ export class ScrapedServers {
 
   async scrape(): Promise<void> {
     const samples = await Promise.all(this.#nodes.map((node) => scrapeOne(node)));
-    this.#snapshots.push({ atSeconds: performance.now() / 1000, samples: samples.flat() });
+    this.#snapshots.push({ atSeconds: (performance.timeOrigin + performance.now()) / 1000, samples: samples.flat() });
   }
 
   /** The alerts of `names` whose expressions hold now. */
