@@ -117,6 +117,15 @@ export async function requestDecisions(connection: NatsConnection, run: string):
   await ask(connection, 'STREAM.PURGE.QUEUED', { keep: 3 });
 }
 
+/** Waits until the messages with a TTL are gone. Until then, replicas that are read one after another may differ. */
+export async function waitForExpiry(connection: NatsConnection): Promise<void> {
+  const { streams } = await connection.jetstreamManager(PATIENT);
+  await waitFor('the expiry of short-lived messages', async () => {
+    const { state } = await streams.info('DECIDED', { subjects_filter: 'DECIDED.short' });
+    return state.subjects === undefined;
+  });
+}
+
 /** Makes other nodes the leaders of the streams, so that they propose the next requests. */
 export async function changeLeaders(connection: NatsConnection): Promise<void> {
   await Promise.all(DECIDED_STREAMS.map((stream) => ask(connection, `STREAM.LEADER.STEPDOWN.${stream}`, {})));

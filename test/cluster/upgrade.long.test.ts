@@ -21,6 +21,7 @@ import {
   changeLeaders,
   DECIDED_STREAMS,
   requestDecisions,
+  waitForExpiry,
 } from './decided-requests.ts';
 import { publishUntilAcked } from './real-nodes.ts';
 import { SteadyStream } from './steady-stream.ts';
@@ -185,6 +186,7 @@ describe('a cluster of the last release', { skip }, () => {
         await assertReplicas(servers, name, await clients[at]!.finish());
       }
       await requestDecisions(connection, 'upgraded');
+      await waitForExpiry(connection);
       for (const stream of DECIDED_STREAMS) await assertReplicas(servers, stream, new Map());
       for (const node of servers.nodes) assert.doesNotMatch(await node.log(), SIGN_OF_DAMAGE, node.name);
     } finally {
