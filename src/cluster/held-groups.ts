@@ -211,18 +211,20 @@ export class HeldGroups {
     this.#awaitingCatalogue.clear();
     this.#reviewAll();
     for (const group of await host.storedGroups()) {
-      // A lower number that the catalogue doesn't list may be that of a lost stream. It stays, unless the catalogue has
-      // recorded its deletion, or that has begun here.
-      if (!catalogue.isGone(group) || host.isPartlyDeleted(group) || this.#wasDeleted(group)) this.#due.add(group);
+      // A lower number that the catalogue doesn't list may be that of a lost stream, so it stays unless it was deleted.
+      if (!catalogue.isGone(group) || this.#wasDeleted(group)) this.#due.add(group);
     }
     this.#next();
   }
 
-  /** False if the disk doesn't return the group's name. The next start asks again. */
+  /**
+   * True if the group's deletion has begun here, or the catalogue has recorded it. False if the disk fails to tell, in
+   * which case the next start asks again.
+   */
   #wasDeleted(group: GroupId): boolean {
     const { host, catalogue } = this.#options;
     try {
-      return catalogue.wasDeleted(host.nameOf(group) ?? '');
+      return host.isPartlyDeleted(group) || catalogue.wasDeleted(host.nameOf(group) ?? '');
     } catch (error) {
       if (isFailedRead(error) || isCorruption(error)) return false;
       throw error;

@@ -51,16 +51,19 @@ test('a group for which a client waits is opened next, and the others follow eve
 });
 
 test('of the groups that the catalogue no longer lists, a start deletes only those whose deletion it records', async () => {
+  const failedRead = new StorageError('STORAGE_READ', 'reading the database failed');
   const stored = new Map([
     [1, 'unreadable'],
     [2, 'deleted'],
     [3, 'lost'],
+    [4, 'half deleted'],
+    [5, 'unreadable mark'],
   ]);
   const groups = new HeldGroups({
     node: 'n1',
     logger: silentLogger,
     catalogue: {
-      nextGroup: 4,
+      nextGroup: 6,
       accounts: () => [],
       streamOfGroup: () => undefined,
       isGone: () => true,
@@ -69,11 +72,14 @@ test('of the groups that the catalogue no longer lists, a start deletes only tho
     catalogueIsCurrent: () => Promise.resolve(),
     host: {
       nameOf(id: GroupId) {
-        if (stored.get(id) === 'unreadable') throw new StorageError('STORAGE_READ', 'reading the database failed');
+        if (stored.get(id) === 'unreadable') throw failedRead;
         return stored.get(id);
       },
       isStored: (id: GroupId) => stored.has(id),
-      isPartlyDeleted: () => false,
+      isPartlyDeleted(id: GroupId) {
+        if (stored.get(id) === 'unreadable mark') throw failedRead;
+        return stored.get(id) === 'half deleted';
+      },
       storedGroups: () => Promise.resolve([...stored.keys()]),
       stored: { describe: () => undefined },
       group: () => undefined,
@@ -84,5 +90,5 @@ test('of the groups that the catalogue no longer lists, a start deletes only tho
   } as unknown as HeldGroupsOptions);
   await groups.start();
   await nextTurn();
-  assert.deepEqual([...stored.values()], ['unreadable', 'lost']);
+  assert.deepEqual([...stored.values()], ['unreadable', 'lost', 'unreadable mark']);
 });
