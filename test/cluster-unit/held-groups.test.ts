@@ -50,7 +50,7 @@ test('a group for which a client waits is opened next, and the others follow eve
   assert.deepEqual([[...open.keys()][openedBefore], [...preferred], open.size], [900, [900], 1000]);
 });
 
-test('of the groups that the catalogue no longer lists, a start deletes only those whose deletion it records', async () => {
+test('a start deletes a group that the catalogue no longer lists only if its deletion is recorded or has begun', async () => {
   const failedRead = new StorageError('STORAGE_READ', 'reading the database failed');
   const stored = new Map([
     [1, 'unreadable'],

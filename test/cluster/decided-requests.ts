@@ -109,6 +109,9 @@ async function consumeSome(connection: NatsConnection, run: string): Promise<voi
 export async function requestDecisions(connection: NatsConnection, run: string): Promise<void> {
   await publishMuch(connection, run);
   await consumeSome(connection, run);
+  // These two have no TTL, so only the deletion below removes the first, and the second stays the last message.
+  await publish(connection, 'DECIDED.deleted');
+  await publish(connection, 'DECIDED.kept');
   const { streams } = await connection.jetstreamManager(PATIENT);
   const { state } = await waitFor('the state of DECIDED', () => streams.info('DECIDED'));
   await ask(connection, 'STREAM.MSG.DELETE.DECIDED', { seq: state.last_seq - 1 });
