@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, storedPayloads } from '../clients/jetstream.ts';
 import { scenario } from '../scenario.ts';
@@ -269,21 +270,25 @@ scenario('an origin and its copy from different runs need --partial', SERVER, as
   await tenants.run('server restore DIR --partial', BOTH);
 });
 
-scenario('a restore waits for a cluster that has no leader yet', { ...SERVER, nodes: 3 }, async (stage) => {
-  const { world } = stage;
-  const tenants = new Tenants(stage);
-  await tenants.open();
-  await tenants.run('server backup DIR', BOTH);
-  await tenants.lose();
-  const late = world.nodes.slice(1);
-  for (const node of late) node.kill();
-  await world.sleep(5000);
-  const restoring = tenants.run('server restore DIR', BOTH);
-  await world.sleep(30_000);
-  for (const node of late) node.start();
-  assert.match(await restoring, /Waiting for the cluster/);
-  assert.deepEqual(await tenants.held(), ['app', 'other']);
-});
+scenario(
+  'a restore waits for a cluster that has no leader yet',
+  { ...SERVER, ...THIRD_TIER, nodes: 3 },
+  async (stage) => {
+    const { world } = stage;
+    const tenants = new Tenants(stage);
+    await tenants.open();
+    await tenants.run('server backup DIR', BOTH);
+    await tenants.lose();
+    const late = world.nodes.slice(1);
+    for (const node of late) node.kill();
+    await world.sleep(5000);
+    const restoring = tenants.run('server restore DIR', BOTH);
+    await world.sleep(30_000);
+    for (const node of late) node.start();
+    assert.match(await restoring, /Waiting for the cluster/);
+    assert.deepEqual(await tenants.held(), ['app', 'other']);
+  },
+);
 
 scenario('a restore needs no permission to list streams', SERVER, async (stage) => {
   const tenants = new Tenants(stage);

@@ -51,21 +51,25 @@ function lastSeqOn(stage: Stage, node: ServerNode): number {
   return stage.inspector.replicaOn('S', node).instance.state().lastSeq;
 }
 
-scenario('a node that returns beside a publisher is healthy only when it is close behind', FROM_LOG, async (stage) => {
-  const { world, operator } = stage;
-  const [leader, , away] = await addStream(stage);
-  away.kill();
-  const load = publishSteadily(stage, leader, { pauseMs: 20, bytes: 4 * KIB });
-  await world.sleep(6000);
-  // Twice the publisher's rate: the commit index of the first contact is reached three seconds too early.
-  world.network.path(leader.host, away.host).bytesPerMs = 420;
-  away.start();
-  await stage.eventually('the node is healthy', () => operator.areHealthy([away]));
-  const behind = load.lastSeq - lastSeqOn(stage, away);
-  assert.ok(behind < 100, `${behind} messages behind, at 50 a second`);
-  assert.ok(load.slowestMs < 100, `a publish took ${load.slowestMs} ms`);
-  load.isOn = false;
-});
+scenario(
+  'a node that returns beside a publisher is healthy only when it is close behind',
+  { ...FROM_LOG, ...THIRD_TIER },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [leader, , away] = await addStream(stage);
+    away.kill();
+    const load = publishSteadily(stage, leader, { pauseMs: 20, bytes: 4 * KIB });
+    await world.sleep(6000);
+    // Twice the publisher's rate: the commit index of the first contact is reached three seconds too early.
+    world.network.path(leader.host, away.host).bytesPerMs = 420;
+    away.start();
+    await stage.eventually('the node is healthy', () => operator.areHealthy([away]));
+    const behind = load.lastSeq - lastSeqOn(stage, away);
+    assert.ok(behind < 100, `${behind} messages behind, at 50 a second`);
+    assert.ok(load.slowestMs < 100, `a publish took ${load.slowestMs} ms`);
+    load.isOn = false;
+  },
+);
 
 scenario('a replica that falls far behind is unhealthy, and answers no direct get', FROM_LOG, async (stage) => {
   const { world, operator } = stage;

@@ -1,7 +1,7 @@
 /** Tests that a deleted stream leaves nothing on a node that ends meanwhile, or that gets late messages about it. */
 import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api } from '../clients/jetstream.ts';
 import { day } from '../disasters/day.ts';
@@ -16,7 +16,7 @@ const MESSAGES = 1600;
 
 for (const nodes of [1, 3]) {
   for (const end of ['stop', 'crash']) {
-    const tier = nodes === 1 && end === 'crash' ? {} : SECOND_TIER;
+    const tier = nodes === 1 && end === 'crash' ? {} : THIRD_TIER;
     scenario(`a deletion goes on after a ${end}, with R${nodes}`, { nodes, inspected: {}, ...tier }, async (stage) => {
       const { world, operator, inspector } = stage;
       const node = world.nodes.findLast((each) => each !== operator.admin.node) ?? operator.admin.node;

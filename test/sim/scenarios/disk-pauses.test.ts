@@ -1,7 +1,7 @@
 /** Tests that a pause of a disk moves nothing, and that neither it nor an orderly handover costs a message. */
 import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
-import { SECOND_TIER } from '../../harness/seeds.ts';
+import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api, outcomeOf, settledMembers } from '../clients/jetstream.ts';
 import { withSmallLimits } from '../probed.ts';
@@ -163,7 +163,7 @@ for (const strike of [stallDisk, slowDisk, throttleProcessor]) {
 
 scenario(
   'a recovered node gets its stream back between two batches',
-  { ...THREE, ...SECOND_TIER, patienceMs: 100_000 },
+  { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
   async (stage) => {
     const { leader, client } = await setUp(stage, 1, { allow_atomic: true });
     client.publish('S.new', 'x');
@@ -357,7 +357,7 @@ for (const [place, purge] of [
   ['follower', { keep: 1 }],
 ] as const) {
   const title = `a long purge at a ${place} holds up no later publish, and spares them all through a handover`;
-  scenario(title, { ...THREE, ...SECOND_TIER }, (stage) =>
+  scenario(title, { ...THREE, ...(place === 'leader' ? SECOND_TIER : THIRD_TIER) }, (stage) =>
     withSmallLimits(SMALL_STEPS, async () => {
       const { leader, others } = await setUp(stage, 2000);
       const client = stage.client('purger', { node: place === 'leader' ? leader : others[0]!, stays: true });

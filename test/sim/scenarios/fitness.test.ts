@@ -188,26 +188,30 @@ scenario(
   },
 );
 
-scenario('a leader resigns if a follower needs entries that only its stalled disk has', THREE, async (stage) => {
-  const load = await startLoad(stage);
-  const { leader, door, third } = load;
-  third.kill();
-  await stage.world.sleep(5000);
-  leader.kill();
-  leader.start();
-  await stage.eventually(`${leader.name} leads again`, async () => {
-    if (leadership(stage).leader === leader.name) return true;
-    await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: leader.name } });
-    return false;
-  });
-  await stage.world.sleep(15_000);
-  stallDisk(stage, leader);
-  third.start();
-  await stage.world.within(4000, 'another node leads', () =>
-    [door.name, third.name].includes(leadership(stage).leader!),
-  );
-  await load.finish();
-});
+scenario(
+  'a leader resigns if a follower needs entries that only its stalled disk has',
+  { ...THREE, ...THIRD_TIER },
+  async (stage) => {
+    const load = await startLoad(stage);
+    const { leader, door, third } = load;
+    third.kill();
+    await stage.world.sleep(5000);
+    leader.kill();
+    leader.start();
+    await stage.eventually(`${leader.name} leads again`, async () => {
+      if (leadership(stage).leader === leader.name) return true;
+      await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: leader.name } });
+      return false;
+    });
+    await stage.world.sleep(15_000);
+    stallDisk(stage, leader);
+    third.start();
+    await stage.world.within(4000, 'another node leads', () =>
+      [door.name, third.name].includes(leadership(stage).leader!),
+    );
+    await load.finish();
+  },
+);
 
 const onAll =
   (strike: (stage: Stage, node: ServerNode) => Cure): Strike =>
@@ -383,7 +387,7 @@ scenario(
 
 scenario(
   'a leader with a cut link does not hand over again to a node that has fallen ill as its successor',
-  { ...THREE, ...SECOND_TIER, nodes: 5 },
+  { ...THREE, ...THIRD_TIER, nodes: 5 },
   async (stage) => {
     const { world } = stage;
     const { leader, door, third } = await startLoad(stage, 5, 100);

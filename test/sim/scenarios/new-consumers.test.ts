@@ -1,6 +1,7 @@
 /** Publishes that follow the request for a consumer on the same connection, without waiting for its answer. */
 import assert from 'node:assert/strict';
 import { EARLIER_PUBLISHES_MS } from '../../../src/jetstream/time-limits.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { addConsumer, api, type ConsumerInfo } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 
@@ -113,7 +114,7 @@ scenario(
 
 scenario(
   'a long chain of creations and publishes ends soon after calls stop waiting for earlier publishes',
-  { nodes: 3, isTestOnly: true },
+  { nodes: 3, isTestOnly: true, ...THIRD_TIER },
   async (stage) => {
     const client = stage.client('asker');
     await createStream(stage, 'S', { num_replicas: 3 });

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import type { NodeId } from '../../../src/base/brand.ts';
 import type { Group } from '../../../src/raft/group/group.ts';
 import { LEASE_GRANT_MS } from '../../../src/raft/index.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf, type Message } from '../clients/message-reader.ts';
@@ -185,7 +186,7 @@ withBucket('gets keep a bucket awake; without them its leases end, and it hibern
   assert.equal(await bucket.putThenGet(leader, follower), 'new');
 });
 
-withBucket('a follower without gets is spare, and its first get waits for no heartbeat', {}, async (bucket) => {
+withBucket('a follower without gets is spare, and its first get waits for no heartbeat', THIRD_TIER, async (bucket) => {
   const [leader, ...followers] = bucket.nodes;
   const { world } = bucket.stage;
   bucket.keepPutting(leader);
@@ -302,7 +303,7 @@ for (const [what, strike] of Object.entries(HOLDER_FAULTS)) {
   });
 }
 
-withBucket('a holder whose disk is a few milliseconds slower does not pace the puts', {}, async (bucket) => {
+withBucket('a holder whose disk is a few milliseconds slower does not pace the puts', THIRD_TIER, async (bucket) => {
   const [leader, , holder] = bucket.nodes;
   await bucket.lease(holder);
   slowDisk(bucket.stage, holder, 8);

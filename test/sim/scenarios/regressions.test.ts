@@ -10,6 +10,7 @@ import { DiskWait } from '../../../src/storage/disk-wait.ts';
 import { GroupStorage } from '../../../src/storage/index.ts';
 import { encodeMessage, type SubmissionOutcome } from '../../../src/stream/index.ts';
 import { Stream } from '../../../src/stream/stream.ts';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { PROMPT_MS } from '../answers/answers.ts';
 import { checkCauses } from '../causes/causes.ts';
 import type { Client } from '../clients/client.ts';
@@ -107,7 +108,7 @@ scenario('a follower reports the position of a checkpoint only when it has its s
 
 scenario(
   'a spare follower needs no checkpoint, and refuses a direct get within a heartbeat',
-  { ...SHORT_LOGS, isTestOnly: true },
+  { ...SHORT_LOGS, ...THIRD_TIER, isTestOnly: true },
   async (stage) => {
     const { world, inspector } = stage;
     const { follower } = await castOf(stage, { allow_direct: false });
