@@ -453,6 +453,22 @@ withBucket('a stream is scaled down and up beside gets through every node', { no
   await bucket.lease(...stage.world.nodes.filter((node) => !bucket.group(node).isLeader));
 });
 
+withBucket('a get that waits at a replica goes to the leader as soon as the replica has left', {}, async (bucket) => {
+  const { world, operator } = bucket.stage;
+  const { config } = (await streamInfo(operator.admin, 'B'))!;
+  const gets: Promise<[string | undefined, number]>[] = [];
+  assert.ok(await api(operator.admin, 'STREAM.UPDATE.B', { ...config, num_replicas: 1 }));
+  const getUntilShrunk = async (): Promise<boolean> => {
+    gets.push(...bucket.nodes.map((node) => bucket.timed(bucket.get(node))));
+    return (await settledMembers(operator.admin, 'B'))?.length === 1;
+  };
+  await world.within(10_000, 'B has one replica', getUntilShrunk, 1);
+  for (const [value, tookMs] of await Promise.all(gets)) {
+    assert.equal(value, 'old');
+    assert.ok(tookMs <= LONGEST_DELAY_MS, `a get has taken ${tookMs} ms`);
+  }
+});
+
 withBucket('a holder that is cut off and removed returns no old value', {}, async (bucket) => {
   const [leader, other, holder] = bucket.nodes;
   await bucket.lease(holder);
