@@ -17,6 +17,8 @@ const BOUNDED = [
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
   'LogWindow.#terms IndexRanges. Checkpointer.#point',
+  // by the cells of a span. Spans without messages go after the next checkpoint, and `SpanIndex.#spans` counts them.
+  'Span.layout',
   // by the pending messages: see `checkRedeliveries`
   'RedeliveryQueue.#queued',
   // until the next round of balancing
