@@ -17,7 +17,7 @@ const BOUNDED = [
   // until the next checkpoint or segment
   'CatalogueMachine.#changed CheckpointPages. PageTracker. CheckpointStore.#live LogSizes. MembershipHistory. SegmentContents.',
   'LogWindow.#terms IndexRanges. Checkpointer.#point',
-  // by the cells of a span. Spans without messages go after the next checkpoint, and `SpanIndex.#spans` counts them.
+  // by the cells and pages of a span. `SpanIndex.#spans` counts the spans, of which a checkpoint ends the empty ones.
   'Span.layout',
   // by the pending messages: see `checkRedeliveries`
   'RedeliveryQueue.#queued',
