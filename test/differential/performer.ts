@@ -216,8 +216,13 @@ export class Performer {
     // A negative ack is not stored, so its message must be pulled before anything disturbs the servers.
     const pulls = as === 'again' || as === 'next';
     if (pulls && (roomOf(consumer) <= 0 || consumer.paused === true)) return SKIPPED;
-    if (as === 'next')
-      return this.#received(name, await this.session.request(subject, '+NXT {"batch":1,"no_wait":true}'));
+    if (as === 'next') {
+      const replies = await this.session.request(subject, '+NXT {"batch":1,"no_wait":true}');
+      // This ack has no confirmation. It raises the floor to its own delivery, but a removal of the message before the
+      // ack is recorded would raise it to the latest one.
+      if (consumer.config.ack_policy === 'all') await this.#awaitRecord();
+      return this.#received(name, replies);
+    }
     const confirmation = (await this.session.request(subject, ACK_BODIES[as])).map(statusOf);
     const { seq: acked, attempts } = tokensOf(subject);
     return {
