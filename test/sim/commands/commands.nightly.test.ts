@@ -275,6 +275,8 @@ killedAtEachRequest('a redrive, while a worker takes the jobs', async (trial) =>
   crew.keepWorking(admin, 'JOBS.worker');
   await trial.killAndRepeat(() => 'consumer redrive JOBS worker');
   stage.world.network.delayMs = 0.2;
+  // With its own pauses, the worker needs about 15 s for all jobs, which is too close to the patience of a single wait.
+  await stage.eventually('half of the jobs', async () => ((await held('JOBS')) ?? letters) <= letters / 2);
   await crew.finishJobs('JOBS');
   assert.deepEqual([await held('DEAD'), (await streamInfo(admin, 'JOBS'))?.state.last_seq], [0, 2 * letters]);
 });
