@@ -136,8 +136,7 @@ export class DeadLetterSender {
   /** A round tries every failed dead letter, because the cause may be gone for any one of them. */
   async #retry(): Promise<void> {
     const taken = await this.#sendBatch(this.#failed, Math.min(this.#retries, MAX_BATCH_LETTERS));
-    // A pause that has ended meanwhile has started the next round.
-    this.#retries = taken === 0 || this.#failedBytes >= MAX_FAILED_BYTES ? 0 : Math.max(0, this.#retries - taken);
+    if (taken === 0 || this.#failedBytes >= MAX_FAILED_BYTES) this.#retries = 0;
   }
 
   /** Sends up to `maxCount` dead letters from the head of `queue`. Resolves with the number that it took from there. */
@@ -151,6 +150,8 @@ export class DeadLetterSender {
       if (taken === maxCount || bytes >= MAX_BATCH_BYTES || unsent.round !== round) break;
       taken++;
       queue.delete(unsent);
+      // Count it now: a pause that ends while this batch is in flight starts a round of the other failed letters.
+      if (queue === this.#failed && this.#retries > 0) this.#retries--;
       const message = await this.#copy(unsent, source);
       if (typeof message === 'string') this.#fail(unsent, message);
       if (!Buffer.isBuffer(message)) continue;
