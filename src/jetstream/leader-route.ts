@@ -13,8 +13,9 @@
  * Tasks that must take effect in the order in which they arrived share a lane:
  *
  *     Task                            Lane                     If the leader fails before it has answered
- *     publishes of one turn           one for the stream       repeated if all have a message id; otherwise no
- *                                                              answer, because they may be stored
+ *     publishes of one turn           one for the stream       repeated if all have a message id, or all are MQTT
+ *                                                              messages of QoS 1 or 2; otherwise no answer,
+ *                                                              because they may be stored
  *     ack                             one for its consumers    repeated
  *     pull request                    the same                 repeated with what is left (consume/pull-carrier.ts)
  *     reading or idempotent API call  its own                  repeated

@@ -1,7 +1,8 @@
 /**
  * A submission on its way to the leader. Its messages must not be stored twice, so it is only repeated if the stream
- * can recognise all of them by their ids. If the repetition stores none of them, only the first leader knows the true
- * answers. That node may be sick rather than dead, so the submission waits a little longer for them.
+ * can recognise all of them by their ids, or if their senders allow it. If the repetition stores none of them, only the
+ * first leader knows the true answers. That node may be sick rather than dead, so the submission waits a little longer
+ * for them.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -46,7 +47,7 @@ export class PendingSubmission extends LeaderTask {
   }
 
   get mayRepeat(): boolean {
-    return this.#ingest.remembersIds() && allHaveIds(this.submission);
+    return this.submission.sendersAllowRepeat || (this.#ingest.remembersIds() && allHaveIds(this.submission));
   }
 
   get bytes(): number {

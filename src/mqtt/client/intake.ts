@@ -2,7 +2,8 @@
  * Checks the publishes of one MQTT client, passes them to the broker, and acknowledges them.
  *
  * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
- * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later one.
+ * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later batch.
+ * Within a batch, `Request.keepsOrder` prevents that.
  */
 import { fromByteString } from '../../base/text/byte-string.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';

@@ -63,6 +63,11 @@ export interface Request extends MessageParts {
   readonly isShared?: boolean;
   /** False: the request is not repeated after half of its time. */
   readonly mayRepeat?: boolean;
+  /**
+   * True: this node also repeats the message as soon as its leader has failed, ahead of later ones. Those may be in
+   * another submission, which the next leader would store long before half of the time is over.
+   */
+  readonly keepsOrder?: boolean;
   /** Is asked before each repetition. True: a later request has made this one needless. */
   readonly isOutdated?: (() => boolean) | undefined;
   /** True: a plain acknowledgement is not parsed, and the outcome is `STORED`. */
@@ -264,7 +269,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     const isCall = request.isCall === true;
     const stream = request.to ?? (isCall ? undefined : this.#localStream(message));
     if (stream !== undefined)
-      pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher);
+      pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher, request.keepsOrder);
     else pending.wasTaken = this.#context.router.path.publish(this.#source, message);
     if (stream === undefined && !isCall && !(pending.wasTaken && this.#isRemote)) this.onUnheard?.();
     return stream !== undefined;

@@ -1,0 +1,47 @@
+/** Tests that a device's messages keep their order if a leader fails with only the first part of their batch. */
+import assert from 'node:assert/strict';
+import { settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
+import { createStream, scenario } from '../sim/scenario.ts';
+import { stallDisk } from '../sim/sick/ailments.ts';
+import { connect, LASTING } from './probe.ts';
+
+/** The first message fills a submission, so the second one goes into the next. */
+const PAYLOADS = ['1'.repeat(300_000), '2'];
+
+for (const stream of ['$MQTT_msgs', 'S']) {
+  const title = `${stream} stores a batch in order after its leader has lost the first message and refused the second`;
+  scenario(title, { nodes: 3, mqtt: '' }, async (stage) => {
+    const { world, operator } = stage;
+    if (stream === 'S') await createStream(stage, 'S', { subjects: ['t'], num_replicas: 3 });
+    const reader = await connect(stage, 'reader', LASTING);
+    await reader.subscribe({ t: 1 });
+    await reader.disconnect();
+    const members = await stage.eventually('the stream is settled', () => settledMembers(operator.admin, stream));
+    const [leader, ...others] = members.map((name) => world.node(name));
+    const device = await connect(stage, 'device', { node: leader });
+
+    // The cut keeps the first message from the followers, and the stall keeps the second out of the leader's log.
+    const endFaults = [
+      stallDisk(stage, leader!),
+      ...others.flatMap(({ host }) => [world.network.cut(leader!.host, host), world.network.cut(host, leader!.host)]),
+    ];
+    const packets = PAYLOADS.map((payload, at) =>
+      device.wire.encode({ cmd: 'publish', topic: 't', payload, qos: 1, messageId: at + 1, retain: false, dup: false }),
+    );
+    device.wire.write(Buffer.concat(packets));
+    await world.sleep(1500);
+    for (const end of endFaults) end();
+    for (const id of [1, 2]) assert.equal((await device.next('puback')).messageId, id);
+
+    assert.notEqual(
+      (await stage.eventually('it is settled again', () => settledMembers(operator.admin, stream)))[0],
+      leader!.name,
+    );
+    const stored =
+      stream === 'S'
+        ? await storedPayloads(operator.admin, 'S')
+        : (await (await connect(stage, 'reader', LASTING)).drain()).map(({ payload }) => payload.toString());
+    // QoS 1 may repeat a message.
+    assert.deepEqual([...new Set(stored.map((payload) => payload[0]))], ['1', '2']);
+  });
+}
