@@ -1,4 +1,4 @@
-/** Tests that a device's messages keep their order if a leader fails with only the first part of their batch. */
+/** Tests that a failing leader neither reorders a device's messages nor makes the broker double them. */
 import assert from 'node:assert/strict';
 import { settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
@@ -43,5 +43,32 @@ for (const stream of ['$MQTT_msgs', 'S']) {
         : (await (await connect(stage, 'reader', LASTING)).drain()).map(({ payload }) => payload.toString());
     // QoS 1 may repeat a message.
     assert.deepEqual([...new Set(stored.map((payload) => payload[0]))], ['1', '2']);
+  });
+}
+
+for (const isLost of [true, false]) {
+  const fate = isLost ? 'was lost on its way to the leader' : 'has found no leader';
+  scenario(`a message that ${fate} is stored once after a long outage`, { nodes: 3, mqtt: '' }, async (stage) => {
+    const { world, operator } = stage;
+    await connect(stage, 'first');
+    await createStream(stage, 'S', { subjects: ['t'], num_replicas: 1 });
+    const [name] = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
+    const leader = world.node(name!);
+    const node = world.nodes.find((each) => each !== leader)!;
+    const device = await connect(stage, 'device', { node });
+
+    const mend = world.network.cut(node.host, leader.host);
+    let acknowledged = isLost ? device.publish('t', 'x', { qos: 1 }) : undefined;
+    await world.sleep(150);
+    leader.kill();
+    mend();
+    await world.sleep(100);
+    acknowledged ??= device.publish('t', 'x', { qos: 1 });
+    // The broker's own repetition is due after 2.5 s, and the node waits 4 s for a leader.
+    await world.sleep(2900);
+    leader.start();
+    await acknowledged;
+    await world.sleep(2000);
+    assert.deepEqual(await storedPayloads(operator.admin, 'S'), ['x']);
   });
 }

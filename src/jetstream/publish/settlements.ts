@@ -22,6 +22,11 @@ export class Settlements {
     return this.#open.size;
   }
 
+  /** The number that `open` returns next. */
+  get next(): number {
+    return this.#next;
+  }
+
   isOpen(number: number): boolean {
     return this.#open.has(number);
   }

@@ -81,6 +81,9 @@ class Pending {
   readonly startedMs: number;
   wasTaken = false;
   wasRepeated = false;
+  /** With `keepsOrder`: the stream that took the latest attempt, and the submission in which it did. */
+  stream: CaptureHandler | undefined;
+  submission = 0;
   outcome: object | undefined;
 
   constructor(request: Request, message: Message, awaiting: Awaiting, startedMs: number) {
@@ -88,6 +91,11 @@ class Pending {
     this.message = message;
     this.awaiting = awaiting;
     this.startedMs = startedMs;
+  }
+
+  /** True while the stream may still store the latest attempt, so that a repetition would be stored as well. */
+  get isUnderWay(): boolean {
+    return this.stream?.isWorkingOn?.(this.submission) === true;
   }
 }
 
@@ -271,6 +279,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
     if (stream !== undefined)
       pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher, request.keepsOrder);
     else pending.wasTaken = this.#context.router.path.publish(this.#source, message);
+    pending.stream = request.keepsOrder === true ? stream : undefined;
+    pending.submission = pending.stream?.latestSubmission ?? 0;
     if (stream === undefined && !isCall && !(pending.wasTaken && this.#isRemote)) this.onUnheard?.();
     return stream !== undefined;
   }
@@ -290,7 +300,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         this.#settle(number, pending, noAnswer(pending.request.subject));
       } else if (pending.request.mayRepeat === false) {
         continue;
-      } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2)) {
+      } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2 && !pending.isUnderWay)) {
         pending.wasRepeated ||= pending.wasTaken;
         if (pending.request.isOutdated?.() === true) this.#settle(number, pending, OUTDATED);
         else this.#attempt(pending);
