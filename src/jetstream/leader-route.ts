@@ -301,13 +301,16 @@ export class Lane {
     if (underWay.length === 0 && !this.isEmpty) this.#startWaiting();
   }
 
-  /** Gives up the tasks under way if another node has taken the place of the one that does not answer them. */
-  leaveIfReplaced(): void {
-    if (this.#asks === undefined || !this.#isReplaced(this.#sentTo!)) return;
+  /**
+   * Gives up the tasks under way if another node has taken the place of the one that does not answer them.
+   * `holdsUpWork`: other work waits for them, in this lane or at a sender.
+   */
+  leaveIfReplaced(holdsUpWork = !this.isEmpty): void {
+    if (this.#asks === undefined || !this.#isReplaced(this.#sentTo!, holdsUpWork)) return;
     for (const task of [...this.#underWay]) this.settle(task, 'unknown');
   }
 
-  #isReplaced(node: NodeId): boolean {
+  #isReplaced(node: NodeId, holdsUpWork: boolean): boolean {
     const isResponsive = this.#route.isResponsive(node);
     if (isResponsive && this.#asks === 'replica') return false;
     if ((this.#findLeader() ?? node) === node) {
@@ -319,7 +322,7 @@ export class Lane {
     // A sick node may never answer, so its time runs even before another task waits.
     if (this.#route.isSick(node)) this.#replacedAtMs ??= nowMs;
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
-    if (this.isEmpty && !this.#underWay[0]!.mayRepeat) return false;
+    if (!holdsUpWork && !this.#underWay[0]!.mayRepeat) return false;
     const isHurried = this.#route.isLate(node) && this.#underWay.every((task) => task.mayRepeat);
     return nowMs - (this.#replacedAtMs ??= nowMs) >= (isHurried ? SICK_NODE_ANSWER_MS : REPLACED_TIMEOUT_MS);
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
-import { stallDisk } from '../sim/sick/ailments.ts';
+import { cutOneWay, stallDisk } from '../sim/sick/ailments.ts';
 import { connect, LASTING } from './probe.ts';
 
 /** The first message fills a submission, so the second one goes into the next. */
@@ -25,10 +25,12 @@ for (const stream of ['$MQTT_msgs', 'S']) {
       stallDisk(stage, leader!),
       ...others.flatMap(({ host }) => [world.network.cut(leader!.host, host), world.network.cut(host, leader!.host)]),
     ];
+    // A message of QoS 0 is never repeated, and must not keep the first one from that.
+    const plain = device.wire.encode({ cmd: 'publish', topic: 't', payload: '0', qos: 0, retain: false, dup: false });
     const packets = PAYLOADS.map((payload, at) =>
       device.wire.encode({ cmd: 'publish', topic: 't', payload, qos: 1, messageId: at + 1, retain: false, dup: false }),
     );
-    device.wire.write(Buffer.concat(packets));
+    device.wire.write(Buffer.concat([plain, ...packets]));
     await world.sleep(1500);
     for (const end of endFaults) end();
     for (const id of [1, 2]) assert.equal((await device.next('puback')).messageId, id);
@@ -72,3 +74,33 @@ for (const isLost of [true, false]) {
     assert.deepEqual(await storedPayloads(operator.admin, 'S'), ['x']);
   });
 }
+
+scenario(
+  "a message behind one of QoS 0 leaves a former leader that doesn't hear its node",
+  { nodes: 3, mqtt: '' },
+  async (stage) => {
+    const { world, operator } = stage;
+    await connect(stage, 'first');
+    await createStream(stage, 'S', { subjects: ['t'], num_replicas: 3 });
+    const members = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
+    const [leader, node] = members.map((name) => world.node(name));
+    const device = await connect(stage, 'device', { node });
+
+    const mend = cutOneWay(stage, { from: node!, to: leader! });
+    const packets = ([0, 1] as const).map((qos) =>
+      device.wire.encode({
+        cmd: 'publish',
+        topic: 't',
+        payload: `QoS ${qos}`,
+        qos,
+        messageId: 1,
+        retain: false,
+        dup: false,
+      }),
+    );
+    device.wire.write(Buffer.concat(packets));
+    await device.next('puback');
+    assert.deepEqual(await storedPayloads(operator.admin, 'S'), ['QoS 1']);
+    mend();
+  },
+);

@@ -92,11 +92,6 @@ class Pending {
     this.awaiting = awaiting;
     this.startedMs = startedMs;
   }
-
-  /** True while the stream may still store the latest attempt, so that a repetition would be stored as well. */
-  get isUnderWay(): boolean {
-    return this.stream?.isWorkingOn?.(this.submission) === true;
-  }
 }
 
 export class StreamLink implements InPlaceReceiver, Flushable {
@@ -300,7 +295,9 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         this.#settle(number, pending, noAnswer(pending.request.subject));
       } else if (pending.request.mayRepeat === false) {
         continue;
-      } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2 && !pending.isUnderWay)) {
+      } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2)) {
+        // While this node still tries to store the last attempt, a repetition would be stored as well.
+        if (pending.wasTaken && pending.stream?.hurry?.(pending.submission) === true) continue;
         pending.wasRepeated ||= pending.wasTaken;
         if (pending.request.isOutdated?.() === true) this.#settle(number, pending, OUTDATED);
         else this.#attempt(pending);
