@@ -25,12 +25,10 @@ for (const stream of ['$MQTT_msgs', 'S']) {
       stallDisk(stage, leader!),
       ...others.flatMap(({ host }) => [world.network.cut(leader!.host, host), world.network.cut(host, leader!.host)]),
     ];
-    // A message of QoS 0 is never repeated, and must not keep the first one from that.
-    const plain = device.wire.encode({ cmd: 'publish', topic: 't', payload: '0', qos: 0, retain: false, dup: false });
     const packets = PAYLOADS.map((payload, at) =>
       device.wire.encode({ cmd: 'publish', topic: 't', payload, qos: 1, messageId: at + 1, retain: false, dup: false }),
     );
-    device.wire.write(Buffer.concat([plain, ...packets]));
+    device.wire.write(Buffer.concat(packets));
     await world.sleep(1500);
     for (const end of endFaults) end();
     for (const id of [1, 2]) assert.equal((await device.next('puback')).messageId, id);
@@ -75,10 +73,9 @@ for (const isLost of [true, false]) {
   });
 }
 
-scenario(
-  "a message behind one of QoS 0 leaves a former leader that doesn't hear its node",
-  { nodes: 3, mqtt: '' },
-  async (stage) => {
+for (const timeout of ['5s', '10s']) {
+  const title = `a batch behind QoS 0 keeps its order if a former leader doesn't hear its node, with a timeout of ${timeout}`;
+  scenario(title, { nodes: 3, mqtt: `js_api_timeout: "${timeout}"` }, async (stage) => {
     const { world, operator } = stage;
     await connect(stage, 'first');
     await createStream(stage, 'S', { subjects: ['t'], num_replicas: 3 });
@@ -87,20 +84,24 @@ scenario(
     const device = await connect(stage, 'device', { node });
 
     const mend = cutOneWay(stage, { from: node!, to: leader! });
-    const packets = ([0, 1] as const).map((qos) =>
+    const packets = ['0', ...PAYLOADS, '3'].map((payload, at) =>
       device.wire.encode({
         cmd: 'publish',
         topic: 't',
-        payload: `QoS ${qos}`,
-        qos,
-        messageId: 1,
+        payload,
+        qos: at === 0 ? 0 : 1,
+        messageId: at,
         retain: false,
         dup: false,
       }),
     );
     device.wire.write(Buffer.concat(packets));
-    await device.next('puback');
-    assert.deepEqual(await storedPayloads(operator.admin, 'S'), ['QoS 1']);
+    for (const id of [1, 2, 3]) assert.equal((await device.next('puback')).messageId, id);
+    const stored = await storedPayloads(operator.admin, 'S');
+    assert.deepEqual(
+      stored.map((payload) => payload[0]),
+      ['1', '2', '3'],
+    );
     mend();
-  },
-);
+  });
+}

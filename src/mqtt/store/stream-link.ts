@@ -288,6 +288,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
   readonly #check = (): void => {
     const nowMs = this.#context.runtime.monotonicMs();
     const { apiTimeoutMs } = this.#context.options();
+    const slowStreams = new Set<CaptureHandler>();
     for (const [number, pending] of this.#pending) {
       const ageMs = nowMs - pending.startedMs;
       if (ageMs < STREAM_CHECK_MS) break;
@@ -297,12 +298,17 @@ export class StreamLink implements InPlaceReceiver, Flushable {
         continue;
       } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2)) {
         // While this node still tries to store the last attempt, a repetition would be stored as well.
-        if (pending.wasTaken && pending.stream?.hurry?.(pending.submission) === true) continue;
+        if (pending.wasTaken && pending.stream?.isWorkingOn?.(pending.submission) === true) {
+          slowStreams.add(pending.stream);
+          continue;
+        }
         pending.wasRepeated ||= pending.wasTaken;
         if (pending.request.isOutdated?.() === true) this.#settle(number, pending, OUTDATED);
         else this.#attempt(pending);
       }
     }
+    // Only now: if a stream gave a submission up during the loop, its later messages would be repeated first.
+    for (const stream of slowStreams) stream.hurry?.();
     this.#timer = this.#pending.isEmpty ? undefined : this.#context.runtime.after(STREAM_CHECK_MS, this.#check);
   };
 
