@@ -1,5 +1,4 @@
-# The release of Node.js that the manual advises.
-ARG NODE=24
+ARG NODE=26
 
 FROM node:${NODE}-trixie-slim AS build
 WORKDIR /app

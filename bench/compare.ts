@@ -56,7 +56,7 @@ try {
     BASE: join(directory, 'bin', 'millrace'),
     BASE_NAME: name.slice(0, 7),
   };
-  run(process.execPath, ['--import', 'tsx', join(root, 'bench', 'throughput.ts'), ...cases], root, env);
+  run(process.execPath, [join(root, 'bench', 'throughput.ts'), ...cases], root, env);
 } finally {
   rmSync(temporary, { recursive: true, force: true });
 }

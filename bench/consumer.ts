@@ -2,7 +2,7 @@
  * Measures a pull consumer with explicit acks alone: batches of 500 are pulled, delivered, acked one by one and recorded,
  * with an outlet that only counts and a stream whose disk is in memory. Prints messages per second.
  *
- *   npx tsx bench/consumer.ts [messages=1000000] [payload bytes=128]
+ *   node bench/consumer.ts [messages=1000000] [payload bytes=128]
  */
 import type { MessageRun } from '../src/base/delivery/message-run.ts';
 import { silentLogger } from '../src/base/logger.ts';

@@ -97,7 +97,7 @@ await build({
   packages: 'external',
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   sourcemap: true,
   logLevel: 'warning',
 });

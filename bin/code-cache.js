@@ -4,7 +4,7 @@
  * The code is in the folder for temporary files, and is written when a process ends or asks for it. There is one file
  * for each installation and version of V8. If anything is wrong with it, V8 compiles the sources again.
  *
- * The compile cache of Node.js 22 and later is not used: it reads and writes its folder without checking the owner, so
+ * The compile cache of Node.js is not used: it reads and writes its folder without checking the owner, so
  * another user of the machine could have this process run their code.
  */
 'use strict';

@@ -1,7 +1,7 @@
 /**
  * Dead letters: the server copies a job that can't be done to another stream, with the reason.
  *
- *     npx tsx examples/dead-letters.ts
+ *     node examples/dead-letters.ts
  *     bin/millrace consumer redrive MAIL senders     # sends the dead letters back
  */
 import { randomUUID } from 'node:crypto';

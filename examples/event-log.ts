@@ -2,7 +2,7 @@
  * An event log: a stream keeps all events in order. Readers can start at the first event or at a time, or read only one
  * subject.
  *
- *     npx tsx examples/event-log.ts
+ *     node examples/event-log.ts
  */
 import { randomUUID } from 'node:crypto';
 import { DeliverPolicy, jetstream, jetstreamManager, type OrderedConsumerOptions } from '@nats-io/jetstream';

@@ -1,7 +1,7 @@
 /**
  * Configuration in a key-value bucket: services read it when they start, and are notified of every change.
  *
- *     npx tsx examples/kv-configuration.ts
+ *     node examples/kv-configuration.ts
  */
 import { jetstream } from '@nats-io/jetstream';
 import { Kvm } from '@nats-io/kv';

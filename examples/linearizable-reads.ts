@@ -1,7 +1,7 @@
 /**
  * Reads that are never stale: a get through any node sees every write that was acknowledged before, to any client.
  *
- *     npx tsx examples/linearizable-reads.ts
+ *     node examples/linearizable-reads.ts
  */
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';

@@ -2,7 +2,7 @@
  * Order by key: several workers share the steps of all orders. The steps of one order run one after the other, and an
  * order that fails holds up no other one.
  *
- *     npx tsx examples/order-by-key.ts
+ *     node examples/order-by-key.ts
  */
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';

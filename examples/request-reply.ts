@@ -1,7 +1,7 @@
 /**
  * Requests and replies: callers use a subject instead of an address, and the instances of a service share the requests.
  *
- *     npx tsx examples/request-reply.ts
+ *     node examples/request-reply.ts
  */
 import { connect, RequestError } from '@nats-io/transport-node';
 import { startServer } from 'millrace';

@@ -1,7 +1,7 @@
 /**
  * Retries that are set on the consumer: growing pauses after a nak, and a quick redelivery when a worker dies.
  *
- *     npx tsx examples/retries.ts
+ *     node examples/retries.ts
  */
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';

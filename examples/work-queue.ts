@@ -1,7 +1,7 @@
 /**
  * A work queue: one of several workers does each job. If the worker fails or dies, another one gets the job.
  *
- *     npx tsx examples/work-queue.ts
+ *     node examples/work-queue.ts
  */
 import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager, RetentionPolicy } from '@nats-io/jetstream';

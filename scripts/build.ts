@@ -103,7 +103,7 @@ const { metafile } = await build({
   splitting: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   external: UNUSED,
   plugins: [requireBuiltIn, requireNative, withoutThreads, namedLatePackages],
   banner: { js: BANNER },
@@ -154,7 +154,7 @@ const launcher = await build({
   bundle: true,
   format: 'cjs',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   // A user may bundle this file into an ES module, which has neither `__dirname` nor `require`.
   banner: { js: `'use strict';\nconst ownFolder = typeof __dirname === 'string' ? __dirname : '/';` },
   define: { 'import.meta.dirname': 'ownFolder' },

@@ -53,7 +53,7 @@ async function succeeds(command: string, args: readonly string[], env: NodeJS.Pr
 }
 
 function passes(filters: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
-  return succeeds(process.execPath, ['--import', 'tsx', 'test/run.ts', '--require-tools', ...filters], env);
+  return succeeds(process.execPath, ['test/run.ts', '--require-tools', ...filters], env);
 }
 
 /** The reference server has races of its own, for example when a stream is created again right after its deletion. */

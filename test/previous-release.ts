@@ -57,7 +57,7 @@ try {
     .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
   if (files.length === 0) throw new Error(`no test file's path contains ${filters.join(' or ')}`);
   console.log(`Running ${files.length} test files of ${version} (${commit}) against this build.`);
-  const runner = ['--import', 'tsx', join('test', 'run.ts'), ...files];
+  const runner = [join('test', 'run.ts'), ...files];
   process.exitCode = spawnSync(process.execPath, runner, { cwd: checkout, stdio: 'inherit' }).status ?? 1;
 } finally {
   rmSync(checkout, { recursive: true, force: true });

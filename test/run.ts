@@ -2,9 +2,8 @@
  * Runs the test files whose path contains one of the filters given on the command line. Without a filter it runs the
  * first tier, with a filter or `--merge` also the second, and with `--all` also the third (docs/internals/tests.md). It
  * ends with a count of the skipped tests, and with `--require-tools` fails if one of them lacked something.
- * Node 20's `node --test` knows no globs and exits 0 when it found nothing to run, so the files are listed here, and
- * finding none is a failure. Nor does it say what a file that timed out was doing, so that is added at the end, after the
- * slowest files. The files run as JavaScript; what is printed names the sources.
+ * Finding no file is a failure. The slowest files are listed last, followed by what a file that timed out was doing. The
+ * files run as JavaScript; what is printed names the sources.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';

@@ -15,11 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The oldest Node.js that package.json allows, the image's, and the newest.
-        os: [ubuntu-latest]
-        node: ['20.19', '24', '26']
-        include:
-          - { os: macos-latest, node: '24' }
+        os: [ubuntu-latest, macos-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -29,14 +25,14 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: .ci/run
 
   external:
     runs-on: ubuntu-latest
     # The tools come from Debian, and rclone from conda-forge.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
@@ -56,7 +52,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - name: Compare the tag with the version
         run: |

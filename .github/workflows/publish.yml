@@ -45,7 +45,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # Before the next step names the registry, which need not have the dependencies.
       - run: npm ci --no-audit && npm pack
       - uses: actions/setup-node@v6

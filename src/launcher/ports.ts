@@ -6,7 +6,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
-import { once } from 'node:events';
+import { type EventEmitter, once } from 'node:events';
 import { createServer } from 'node:net';
 import { LOOPBACK } from '../base/launch-protocol.ts';
 import { keepingAlive } from './waiting.ts';
@@ -46,7 +46,7 @@ export async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-function opens(listener: NodeJS.EventEmitter): Promise<boolean> {
+function opens(listener: EventEmitter): Promise<boolean> {
   return once(listener, 'listening').then(
     () => true,
     () => false,

@@ -2,7 +2,7 @@
  * The measurements that the server takes while it runs: plain counters, cheap enough for the hot path, and two
  * histograms.
  */
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
+import { monitorEventLoopDelay, type ELDHistogram } from 'node:perf_hooks';
 import type { Histogram } from 'prom-client';
 import type { HostMetrics } from '../raft/index.ts';
 import { LOOP_DELAY_RESOLUTION_MS } from './time-limits.ts';
@@ -11,7 +11,7 @@ import { LOOP_DELAY_RESOLUTION_MS } from './time-limits.ts';
 export class ServerMetrics implements HostMetrics {
   /** The exporter sets them. They get one value for each batch, and none for each message. */
   latencies: Readonly<Record<'fsync' | 'commit', Histogram>> | undefined;
-  readonly #loopDelay: IntervalHistogram;
+  readonly #loopDelay: ELDHistogram;
   /** Counts since the start. */
   readonly counts = {
     leaderChanges: 0,

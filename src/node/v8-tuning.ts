@@ -5,22 +5,19 @@
  * survived, however long that took, so every node that works at all would end up with the largest size. That size only
  * pays while collections are frequent. V8 shrinks it again by itself when a node falls idle.
  *
- * It is also collected after every few megabytes of new buffers. Node.js 24 would wait for more of them than start a full
- * collection, which costs some twenty times as much, so large messages would cause nothing but full ones.
+ * Buffers count towards the heap's own limit. With their separate one, V8 starts a full collection for about every 64 MB
+ * of them, which costs some twenty times as much as the small one that would free them.
  *
- * The best optimiser is kept for the hottest functions. Node.js 24 has a quick one too, whose code is nearly as good for
+ * The best optimiser is kept for the hottest functions. V8 has a quick one too, whose code is nearly as good for
  * a function that runs once for each batch or request.
  */
-import { constants, type NodeGCPerformanceDetail, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import type { Runtime } from '../base/runtime.ts';
 import { V8_OPTIONS_AFTER_MS } from './time-limits.ts';
 
 /** The young generation may grow while this many collections take place within this time. */
 const FREQUENT = { collections: 8, withinMs: 400 };
-
-/** V8 collects the young generation when its buffers have twice this size. The heap's own sizes are fixed by then. */
-const CAPACITY_MIB = 8;
 
 /** Calls of a function before TurboFan compiles it: ten times V8's default. A flood makes them in a moment. */
 const CALLS_BEFORE_TURBOFAN = 30_000;
@@ -44,9 +41,7 @@ const V8: Engine = {
   configure() {
     // `bin/millrace` keeps the compiled code now. V8 would refuse it at the next start if it had other options.
     (process as NodeJS.EventEmitter).emit('beforeV8Options');
-    // Earlier versions need neither option, and V8 complains about one that it doesn't know.
-    if (!process.versions.node.startsWith('24.')) return;
-    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${CAPACITY_MIB}`);
+    setFlagsFromString('--external-memory-accounted-in-global-limit');
     setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
   },
   allowGrowth(isAllowed) {
@@ -55,7 +50,7 @@ const V8: Engine = {
 };
 
 function isFullCollection({ detail }: PerformanceEntry & { readonly detail?: unknown }): boolean {
-  return (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+  return (detail as { readonly kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 
 /** V8's options stay as they are during the start, unless collections show that the load has already begun. */

@@ -332,8 +332,8 @@ export class ColdRecords {
       batch.delete(entryKey(this.#group, index), index > this.#putThrough ? record?.length : undefined);
     }
     this.packs.replace(batch, packs, added);
-    let resume!: () => void;
-    this.#replacing = new Promise((resolve) => (resume = resolve));
+    const { promise, resolve: resume }: PromiseWithResolvers<void> = Promise.withResolvers();
+    this.#replacing = promise;
     this.#resume = resume;
     return () => {
       if (!this.packs.hasVoidPacks) this.packs.replaced(packs, added);

@@ -143,9 +143,9 @@ test('metadata may have a member named __proto__, which changes no prototype', (
   assert.equal('polluted' in {}, false);
 });
 
-test('valid JSON is parsed to the same values as by JSON.parse', () => {
+test('valid JSON is parsed to the same values as by JSON.parse', async () => {
   const shape = (value: ReturnType<typeof parseJson>): unknown => (value.ok ? plain(value.value) : value.error);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ maxDepth: 6 }), (json) => {
       assert.deepEqual(shape(parseJson(json)), JSON.parse(json));
     }),
@@ -153,7 +153,7 @@ test('valid JSON is parsed to the same values as by JSON.parse', () => {
   );
 });
 
-test('no body makes the decoder throw or changes Object.prototype', () => {
+test('no body makes the decoder throw or changes Object.prototype', async () => {
   const before = JSON.stringify(Object.getOwnPropertyNames(Object.prototype));
   const names = [...Object.keys(STREAM_CONFIG_REQUEST.fields), '__proto__', 'constructor', 'config', 'toString'];
   const hostile = fc.oneof(
@@ -163,7 +163,7 @@ test('no body makes the decoder throw or changes Object.prototype', () => {
     fc.tuple(fc.json(), fc.nat()).map(([json, cut]) => json.slice(0, cut % (json.length + 1))),
     fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('latin1')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, fc.boolean(), (body, strict) => {
       decodeRequest(Buffer.from(body), STREAM_CONFIG_REQUEST, strict);
       decodeRequest(Buffer.from(`{"config":${body}}`), CONSUMER_CREATE_REQUEST, strict);

@@ -143,7 +143,7 @@ test('the subjects of two streams overlap if one message could go to both', () =
   assert.equal(overlapWith({ subjects: ['a.b'] })({ subjects: ['a', 'a.b.c'] }), false);
 });
 
-test('a configuration that a client gets and sends back is unchanged', () => {
+test('a configuration that a client gets and sends back is unchanged', async () => {
   const anyConfig = fc.record(
     {
       max_msgs: fc.integer({ min: -1 }),
@@ -157,7 +157,7 @@ test('a configuration that a client gets and sends back is unchanged', () => {
     },
     { requiredKeys: [] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyConfig, (json) => {
       const first = config(json);
       const shown = JSON.stringify(streamConfigJson(first, first.metadata));

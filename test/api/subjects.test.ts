@@ -33,8 +33,8 @@ const pattern = fc
   .tuple(fc.array(fc.constantFrom('a', 'b', '*'), { maxLength: 2 }), fc.constantFrom('a', 'b', '*', '>'))
   .map(([head, last]) => [...head, last].join('.'));
 
-test('two subjects collide if some literal subject matches both', () => {
-  fc.assert(
+test('two subjects collide if some literal subject matches both', async () => {
+  await fc.assert(
     fc.property(pattern, pattern, (a, b) => {
       const common = [...selected(a)].some((subject) => selected(b).has(subject));
       assert.equal(subjectsCollide(a, b), common, `${a} and ${b}`);
@@ -42,8 +42,8 @@ test('two subjects collide if some literal subject matches both', () => {
   );
 });
 
-test('a subject is a subset of another one if that matches everything that it matches', () => {
-  fc.assert(
+test('a subject is a subset of another one if that matches everything that it matches', async () => {
+  await fc.assert(
     fc.property(pattern, pattern, (a, b) => {
       const covered = [...selected(a)].every((subject) => selected(b).has(subject));
       assert.equal(isSubjectSubset(a, b), covered, `${a} of ${b}`);
@@ -51,8 +51,8 @@ test('a subject is a subset of another one if that matches everything that it ma
   );
 });
 
-test('a matcher gives the same results as the definition, wherever the subject is in a buffer', () => {
-  fc.assert(
+test('a matcher gives the same results as the definition, wherever the subject is in a buffer', async () => {
+  await fc.assert(
     fc.property(fc.array(pattern, { minLength: 1, maxLength: 3 }), fc.constantFrom(...WORLD), (patterns, subject) => {
       const matcher = new SubjectMatcher(patterns);
       const buffer = Buffer.from(`x.${subject}.y`);

@@ -6,8 +6,8 @@ import { readUint16, readUint32, writeUint16, writeUint32 } from '../../src/base
 
 const BYTES = 12;
 
-test('integers are read as Buffer reads them, including those with the highest bit set', () => {
-  fc.assert(
+test('integers are read as Buffer reads them, including those with the highest bit set', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: BYTES, maxLength: BYTES }), fc.nat(BYTES - 4), (bytes, at) => {
       const buffer = Buffer.from(bytes);
       assert.equal(readUint32(buffer, at), buffer.readUInt32BE(at));
@@ -16,8 +16,8 @@ test('integers are read as Buffer reads them, including those with the highest b
   );
 });
 
-test('integers are written as Buffer writes them, without touching other bytes', () => {
-  fc.assert(
+test('integers are written as Buffer writes them, without touching other bytes', async () => {
+  await fc.assert(
     fc.property(fc.nat(0xffffffff), fc.nat(0xffff), fc.nat(BYTES - 4), (long, short, at) => {
       const ours = Buffer.alloc(BYTES, 0xaa);
       const theirs = Buffer.alloc(BYTES, 0xaa);

@@ -49,8 +49,8 @@ test('a header ends with CR LF or a bare LF, and the status of the version line 
   );
 });
 
-test('a stream does not obey a header that was removed, however the publisher wrote the block', () => {
-  fc.assert(
+test('a stream does not obey a header that was removed, however the publisher wrote the block', async () => {
+  await fc.assert(
     fc.property(oddBlocks, (block) => {
       assert.equal(obeyed(withoutHeaders(block, (header) => header.isNamed('Nats-Rollup'))).has(ROLLUP), false);
       assert.equal(headerValue(mirroredHeaders(block, 0, block.length), 'Nats-Expected-Stream'), undefined);
@@ -59,8 +59,8 @@ test('a stream does not obey a header that was removed, however the publisher wr
   );
 });
 
-test('a header that the server adds is found, and a publisher can neither forge nor hide one that the server sets', () => {
-  fc.assert(
+test('a header that the server adds is found, and a publisher can neither forge nor hide one that the server sets', async () => {
+  await fc.assert(
     fc.property(oddBlocks, (block) => {
       assert.deepEqual(headersIn(withHeader(block, 'Added: yes')).at(-1), ['Added', 'yes']);
       const set = withOnlyHeader(block, 'Nats-Rollup', 'sub');
@@ -76,8 +76,8 @@ test('a header that the server adds is found, and a publisher can neither forge 
   );
 });
 
-test("no header of a job steers the stream that takes the job's dead letter", () => {
-  fc.assert(
+test("no header of a job steers the stream that takes the job's dead letter", async () => {
+  await fc.assert(
     fc.property(oddBlocks, (block) => {
       const buffer = Buffer.concat([Buffer.from('j'), block]);
       const [seq, timestampUs, end] = [1 as Seq, 1 as TimestampUs, buffer.length];

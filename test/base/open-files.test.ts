@@ -32,7 +32,7 @@ const SHORTAGE = `
 `;
 
 test('opening a file waits until a file descriptor is free', () => {
-  const script = 'ulimit -n 100; exec "$0" --import "$1" --input-type=module --eval "$2"';
-  const words = ['-c', script, process.execPath, import.meta.resolve('tsx'), SHORTAGE];
+  const script = 'ulimit -n 100; exec "$0" --input-type=module --eval "$1"';
+  const words = ['-c', script, process.execPath, SHORTAGE];
   assert.equal(execFileSync('sh', words, { encoding: 'utf8' }), 'opened\n');
 });

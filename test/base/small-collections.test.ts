@@ -9,8 +9,8 @@ import { OpenRequests } from '../../src/mqtt/store/open-requests.ts';
 
 const STEPS = fc.array(fc.record({ adds: fc.boolean(), value: fc.nat(3) }), { size: 'medium' });
 
-test('a small set behaves like a set, also in its order', () => {
-  fc.assert(
+test('a small set behaves like a set, also in its order', async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const [small, plain] = [new SmallSet<number>(), new Set<number>()];
       for (const { adds, value } of steps) {
@@ -23,8 +23,8 @@ test('a small set behaves like a set, also in its order', () => {
   );
 });
 
-test('a small map behaves like a map, also in its order and with an empty key', () => {
-  fc.assert(
+test('a small map behaves like a map, also in its order and with an empty key', async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const [small, plain] = [new SmallMap<number>(), new Map<string, number>()];
       for (const [at, { adds, value }] of steps.entries()) {
@@ -40,8 +40,8 @@ test('a small map behaves like a map, also in its order and with an empty key', 
   );
 });
 
-test('a queue behaves like an array that is pushed to and shifted', () => {
-  fc.assert(
+test('a queue behaves like an array that is pushed to and shifted', async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const [fifo, plain] = [new Fifo<number>(), [] as number[]];
       for (const [at, { adds }] of steps.entries()) {
@@ -61,8 +61,8 @@ test('a queue inserts an item in order, also after some have left', () => {
   assert.deepEqual(fifo.toArray(), [0, 3, 5, 6, 7]);
 });
 
-test('open requests keep their numbers, whichever is answered first, also during an iteration', () => {
-  fc.assert(
+test('open requests keep their numbers, whichever is answered first, also during an iteration', async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const [open, plain] = [new OpenRequests<string>(), new Map<number, string>()];
       for (const [at, { adds, value }] of steps.entries()) {

@@ -10,8 +10,8 @@ const subject = fc
   .tuple(fc.array(token, { minLength: 1, maxLength: 4 }), fc.boolean())
   .map(([tokens, open]) => [...tokens, ...(open ? ['>'] : [])].join('.'));
 
-test('the search finds an overlapping subject exactly if there is one', () => {
-  fc.assert(
+test('the search finds an overlapping subject exactly if there is one', async () => {
+  await fc.assert(
     fc.property(fc.array(subject, { maxLength: 12 }), subject, (others, wanted) => {
       const found = new SubjectOverlap(others).find(wanted);
       const colliding = others.filter((other) => subjectsCollide(other, wanted));

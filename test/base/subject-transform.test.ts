@@ -146,7 +146,7 @@ function plainly(src: string, dest: string, subject: string): string | undefined
   return mapped.join('.');
 }
 
-test('transformations agree with a simple implementation', () => {
+test('transformations agree with a simple implementation', async () => {
   const word = fc.stringMatching(/^[ab-]{1,6}$/);
   const call = fc
     .tuple(
@@ -161,7 +161,7 @@ test('transformations agree with a simple implementation', () => {
     dest: fc.array(token, { minLength: 1, maxLength: 4 }),
     open: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(mapping, fc.array(word, { minLength: 1, maxLength: 6 }), ({ source, dest, open }, words) => {
       const src = [...source, ...(open ? ['>'] : [])].join('.');
       const target = [...dest, ...(open ? ['>'] : [])].join('.');

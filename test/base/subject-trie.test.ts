@@ -12,8 +12,8 @@ const pattern = fc
   .map(([tokens, open]) => (open || tokens.length === 0 ? [...tokens, '>'] : tokens).join('.'));
 const literal = fc.array(token, { minLength: 1, maxLength: 5 }).map((tokens) => tokens.join('.'));
 
-test('a trie of patterns matches a subject exactly if one of its patterns does', () => {
-  fc.assert(
+test('a trie of patterns matches a subject exactly if one of its patterns does', async () => {
+  await fc.assert(
     fc.property(fc.array(pattern, { maxLength: 8 }), literal, (patterns, subject) => {
       const bytes = Buffer.from(`..${subject}..`);
       const one = patterns.some((each) => new SubjectMatcher([each]).matches(bytes, 2, bytes.length - 2));
@@ -23,8 +23,8 @@ test('a trie of patterns matches a subject exactly if one of its patterns does',
   );
 });
 
-test('a trie finds exactly the patterns that include a filter, and those that collide with it', () => {
-  fc.assert(
+test('a trie finds exactly the patterns that include a filter, and those that collide with it', async () => {
+  await fc.assert(
     fc.property(fc.array(pattern, { maxLength: 8 }), pattern, (patterns, filter) => {
       const trie = trieOfLists(patterns.map((each) => [each, each] as const));
       assert.deepEqual(

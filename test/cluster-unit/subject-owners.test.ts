@@ -12,8 +12,8 @@ const subject = fc
 const subjects = fc.array(subject, { maxLength: 4 });
 const owner = fc.constantFrom('A', 'B', 'C', 'D');
 
-test('an owner is found exactly if a comparison of all subjects finds one, also after subjects were removed', () => {
-  fc.assert(
+test('an owner is found exactly if a comparison of all subjects finds one, also after subjects were removed', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(owner, subjects), { maxLength: 12 }), subjects, owner, (changes, wanted, ignored) => {
       const index = new SubjectOwners();
       const current = new Map<string, readonly string[]>();

@@ -181,7 +181,7 @@ for (const [text, problem] of SYNTAX_ERRORS) {
   });
 }
 
-test('for any text, the loader only throws a ConfigError', () => {
+test('for any text, the loader only throws a ConfigError', async () => {
   const words = fc.constantFrom(
     ...[
       'port',
@@ -212,7 +212,7 @@ test('for any text, the loader only throws a ConfigError', () => {
     fc.array(words, { maxLength: 40 }).map((list) => list.join(' ')),
     fc.array(words, { maxLength: 40 }).map((list) => list.join('')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       try {
         load(text, { env: { P: '$Q', Q: '$P' }, files: { '/etc/a.conf': 'include test.conf' } });

@@ -134,6 +134,7 @@ test('an invalid tls block is refused with the reason', { skip }, () => {
 });
 
 test('curves that Node.js lacks are left out, but never replaced by its defaults', () => {
+  // A build of Node.js may use the system's OpenSSL.
   const lacksCurve = /^(1\.|3\.[0-4]\.)/.test(process.versions.openssl);
   assert.equal(read('curve_preferences: [X25519MLKEM768]').errors.includes('has no X25519MLKEM768'), lacksCurve);
   assert.doesNotMatch(read('curve_preferences: [X25519MLKEM768, X25519]').errors, /has no X25519MLKEM768/);

@@ -35,6 +35,6 @@ test('docs/compatibility.md lists all differences from nats-server', () => {
   else
     assert.ok(
       page === expected,
-      'run "UPDATE=1 npx tsx test/run.ts compatibility-page && npm run format" to write the new list',
+      'run "UPDATE=1 node test/run.ts compatibility-page && npm run format" to write the new list',
     );
 });

@@ -6,13 +6,13 @@ import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const OWNERS = 12;
 
-test('each owner is called once at its earliest deadline, and the queue has no other place for it', () => {
+test('each owner is called once at its earliest deadline, and the queue has no other place for it', async () => {
   const step = fc.tuple(
     fc.constantFrom('arm', 'arm', 'disarm', 'wait'),
     fc.nat(OWNERS - 1),
     fc.integer({ min: 1, max: 50 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       const runtime = new ManualRuntime();
       const queue = new DeadlineQueue(runtime, () => runtime.monotonicMs());

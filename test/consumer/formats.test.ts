@@ -15,9 +15,9 @@ import { SubjectMatcher, subjectsCollide } from '../../src/base/matching/subject
 
 const seq = fc.oneof(fc.nat(), fc.nat({ max: 999_999_999_999_999 }));
 
-test('writeDecimal writes the same digits as String(), and decimalBytes counts them', () => {
+test('writeDecimal writes the same digits as String(), and decimalBytes counts them', async () => {
   const nearPowerOfTen = fc.tuple(fc.nat(15), fc.nat(1)).map(([power, less]) => 10 ** power - less);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.maxSafeNat(), nearPowerOfTen), (value) => {
       const buffer = Buffer.alloc(20);
       const end = writeDecimal(buffer, 1, value);
@@ -29,9 +29,9 @@ test('writeDecimal writes the same digits as String(), and decimalBytes counts t
 
 const NO_TOKENS = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0, lifeZeros: 0, copyZeros: 0 };
 
-test('an ack subject is parsed back to the values it was written from, with or without extra tokens at its end', () => {
+test('an ack subject is parsed back to the values it was written from, with or without extra tokens at its end', async () => {
   const writer = new AckReplyWriter('$JS.ACK.S.', 'C');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(),
       seq,
@@ -50,10 +50,10 @@ test('an ack subject is parsed back to the values it was written from, with or w
   );
 });
 
-test('reply subjects written one after another from a shared buffer are as correct as separately written ones', () => {
+test('reply subjects written one after another from a shared buffer are as correct as separately written ones', async () => {
   const writer = new AckReplyWriter('$JS.ACK.S.', 'C');
   const step = fc.constantFrom(-1, 0, 0, 1, 1, 1, 1, 7, -90);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1200), fc.array(fc.tuple(step, step, step), { maxLength: 150 }), (from, steps) => {
       let [seq, consumerSeq, pending] = [from + 100, from, 2 * from];
       for (const [bySeq, byConsumerSeq, byPending] of steps) {
@@ -67,13 +67,13 @@ test('reply subjects written one after another from a shared buffer are as corre
   );
 });
 
-test('marks that come and go between messages are written, measured and parsed alike', () => {
+test('marks that come and go between messages are written, measured and parsed alike', async () => {
   const marks = new AckMarks(
     { account: 'A', createdUs: 1010, beganAsMirror: false },
     { life: 3, earlierLivesThrough: 20 },
   );
   const writer = new AckReplyWriter('$JS.ACK._.hash.S.', 'C', marks, '._');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 30 })), (seqs) => {
       for (const seq of seqs) {
         const timeUs = 1000 + seq;
@@ -90,8 +90,8 @@ test('marks that come and go between messages are written, measured and parsed a
   );
 });
 
-test('parsing any bytes as an ack subject never throws', () => {
-  fc.assert(
+test('parsing any bytes as an ack subject never throws', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       parseAckTokens(Buffer.from(bytes), 0, bytes.length, bytes.length % 2 === 0, { ...NO_TOKENS });
     }),
@@ -113,8 +113,8 @@ test('an ack subject needs the right number of tokens, and valid numbers in the 
   assert.equal(form('1.2.3.4', true), 'foreign');
 });
 
-test('a signed number has the bytes of twice its value, or of one less if it is negative', () => {
-  fc.assert(
+test('a signed number has the bytes of twice its value, or of one less if it is negative', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: -(2 ** 51), max: 2 ** 51 }), (value) => {
       const [signed, doubled] = [new ByteWriter(), new ByteWriter()];
       signed.signed(value);
@@ -124,8 +124,8 @@ test('a signed number has the bytes of twice its value, or of one less if it is 
   );
 });
 
-test('numbers and texts in the compact encoding are decoded as they were written', () => {
-  fc.assert(
+test('numbers and texts in the compact encoding are decoded as they were written', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.maxSafeNat(), fc.maxSafeInteger(), fc.string())), (values) => {
       const writer = new ByteWriter();
       for (const [number, signed, text] of values) {
@@ -201,12 +201,12 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
   ]);
 });
 
-test('the set of messages that await acks agrees with a plain map after any additions, removals and redeliveries', () => {
+test('the set of messages that await acks agrees with a plain map after any additions, removals and redeliveries', async () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant('add' as const), gap: fc.integer({ min: 1, max: 5 }) }),
     fc.record({ kind: fc.constantFrom('remove' as const, 'redeliver' as const), at: fc.nat({ max: 60 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const pending = new AckPending();
       const model = new Map<number, number>();
@@ -239,13 +239,13 @@ test('the set of messages that await acks agrees with a plain map after any addi
   );
 });
 
-test('the filter index finds exactly the entries whose filter matches a subject', () => {
+test('the filter index finds exactly the entries whose filter matches a subject', async () => {
   const token = fc.constantFrom('a', 'b', 'é');
   const wild = fc.oneof(token, fc.constant('*'));
   const filter = fc
     .tuple(fc.array(wild, { minLength: 1, maxLength: 3 }), fc.boolean())
     .map(([tokens, open]) => [...tokens, ...(open ? ['>'] : [])].join('.'));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(filter, { maxLength: 8 }),
       fc.array(token, { minLength: 1, maxLength: 4 }),
@@ -267,11 +267,11 @@ test('the filter index finds exactly the entries whose filter matches a subject'
   );
 });
 
-test('the filter index finds exactly the entries whose filter collides with another one', () => {
+test('the filter index finds exactly the entries whose filter collides with another one', async () => {
   const filter = fc
     .tuple(fc.array(fc.constantFrom('a', 'é', '*'), { maxLength: 3 }), fc.constantFrom('a', 'b', '*', '>'))
     .map(([tokens, last]) => [...tokens, last].join('.'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(filter, { maxLength: 8 }), filter, (filters, asked) => {
       const index = new FilterIndex<number>();
       for (const [at, one] of filters.entries()) index.add(one, at);

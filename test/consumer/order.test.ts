@@ -50,8 +50,8 @@ test('a key is made of the chosen tokens, or of the first header with exactly th
   assert.ok(one !== other && one!.length < 300);
 });
 
-test('the pending messages stay sorted when they are added in any order', () => {
-  fc.assert(
+test('the pending messages stay sorted when they are added in any order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 200, size: 'max' }), (toggled) => {
       const pending = new AckPending();
       const model = new Set<number>();
@@ -73,9 +73,9 @@ test('the pending messages stay sorted when they are added in any order', () => 
   );
 });
 
-test('an ascending set agrees with a plain one after any additions and deletions', () => {
+test('an ascending set agrees with a plain one after any additions and deletions', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'deleteThrough'), fc.integer({ min: 1, max: 200 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const set = new AscendingSet();
       let model: number[] = [];

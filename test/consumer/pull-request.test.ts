@@ -67,14 +67,14 @@ test('invalid JSON in a pull request gives the same error texts as the reference
   for (const [body, problem] of expected) assert.equal(problemOf(body), problem, body);
 });
 
-test('any bytes parse as a pull request or give a problem, without an exception', () => {
-  fc.assert(
+test('any bytes parse as a pull request or give a problem, without an exception', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
       const request = parsePullRequest(Buffer.from(bytes));
       assert.ok('problem' in request || request.batch >= 1);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), (json) => {
       const request = parse(`{"batch":${json}}`);
       assert.ok('problem' in request || request.batch >= 1);

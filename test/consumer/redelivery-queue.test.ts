@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { RedeliveryQueue } from '../../src/consumer/delivery/redelivery.ts';
 import fc from '../harness/properties.ts';
 
-test('messages are delivered again in the order in which they became due, whatever was cancelled before', () => {
+test('messages are delivered again in the order in which they became due, whatever was cancelled before', async () => {
   const step = fc.tuple(fc.constantFrom('push', 'delete', 'take'), fc.integer({ min: 1, max: 4 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), fc.constantFrom(0, 1_020), (steps, earlier) => {
       const queue = new RedeliveryQueue();
       // So many earlier entries that the list is cut during the steps.

@@ -124,13 +124,14 @@ test("the image's build finds the commit in the few files that it gets of the re
   assert.equal(commitOf(root, { MILLRACE_COMMIT: '0123456789' }), '01234567');
 });
 
-test("CI runs on the oldest Node.js that the package allows, on the image's, and on macOS", () => {
+test('the image and all workflows have the Node.js that the package needs, and CI runs on macOS too', () => {
   const { engines } = JSON.parse(read('package.json')) as { readonly engines: { readonly node: string } };
+  for (const file of ['Dockerfile', ...['ci', 'nightly', 'publish'].map((name) => `.github/workflows/${name}.yml`)]) {
+    const versions = read(file).matchAll(/(?:NODE=|node-version: |node:)(\d+)/g);
+    assert.deepEqual(new Set(versions.map(([, major]) => `>=${major}`)), new Set([engines.node]), file);
+  }
   const workflow = parse(read('.github/workflows/ci.yml')) as {
-    jobs: { check: { strategy: { matrix: { node: string[]; include: { os: string }[] } } } };
+    jobs: { check: { strategy: { matrix: { os: string[] } } } };
   };
-  const { node: versions, include } = workflow.jobs.check.strategy.matrix;
-  assert.equal(`>=${versions[0]}`, engines.node);
-  assert.ok(versions.includes(/^ARG NODE=(\d+)$/m.exec(read('Dockerfile'))![1]!));
-  assert.ok(include.some(({ os }) => os.startsWith('macos')));
+  assert.ok(workflow.jobs.check.strategy.matrix.os.some((os) => os.startsWith('macos')));
 });

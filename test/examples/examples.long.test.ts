@@ -5,7 +5,6 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, mock, test } from 'node:test';
 import { inspect, promisify } from 'node:util';
-import { tsImport } from 'tsx/esm/api';
 import { startServers, type Servers } from '../harness/server-process.ts';
 
 const directory = join(import.meta.dirname, '..', '..', 'examples');
@@ -52,7 +51,7 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.ts'))
       printed.push(parts.map((part) => (typeof part === 'string' ? part : inspect(part))).join(' '));
     });
     try {
-      await tsImport(join(directory, file), import.meta.url);
+      await import(join(directory, file));
     } finally {
       log.mock.restore();
     }
@@ -66,7 +65,7 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.ts'))
 }
 
 test('without NATS_URL, an example starts a server of its own, and ends', async () => {
-  const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', 'event-log.ts'], {
+  const { stdout } = await promisify(execFile)(process.execPath, ['event-log.ts'], {
     cwd: directory,
     env: { ...process.env, NATS_URL: undefined },
   });

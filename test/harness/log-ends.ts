@@ -10,9 +10,6 @@ interface LoggingServer {
   readonly logFile: string;
 }
 
-/** The types of Node.js 20 lack this member. */
-type FinishedTest = TestContext & { readonly passed: boolean };
-
 const running = new Set<LoggingServer>();
 /** The servers that have stopped since the last test ended, with the end of their logs. */
 const stopped = new Map<LoggingServer, string>();
@@ -42,7 +39,7 @@ function logOf({ logFile }: LoggingServer): string {
   }
 }
 
-function printIfFailed(test: FinishedTest): void {
+function printIfFailed(test: TestContext): void {
   if (!test.passed) {
     const ends = [...stopped, ...[...running].map((server) => [server, endOf(logOf(server))] as const)];
     for (const [{ name }, end] of ends) test.diagnostic(`The log of ${name} ends with:\n${end}`);
@@ -53,6 +50,6 @@ function printIfFailed(test: FinishedTest): void {
 // Suites inherit the hooks that exist when they are declared, so this one can't wait for the first server.
 if (isTestProcess) {
   afterEach((test) => {
-    printIfFailed(test as FinishedTest);
+    printIfFailed(test as TestContext);
   });
 }

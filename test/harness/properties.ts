@@ -2,7 +2,7 @@
  * Fixes the random seed of property tests, so that a test only fails because of a change. PROPERTY_SEED=n uses another
  * seed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? 1) });
 

@@ -33,7 +33,7 @@ async function addToCache(commit: string, cached: string): Promise<void> {
     extractSources(commit, sources, [':!test', ':!docs']);
     await symlink(PACKAGES, join(sources, 'node_modules'));
     if (existsSync(join(sources, BUILD_SCRIPT))) {
-      await promisify(execFile)(process.execPath, ['--import', 'tsx', BUILD_SCRIPT], { cwd: sources });
+      await promisify(execFile)(process.execPath, [BUILD_SCRIPT], { cwd: sources });
     } else {
       await bundleFirstRelease(sources);
     }
@@ -74,7 +74,7 @@ async function bundleProgram(sources: string, program: string): Promise<void> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     external: ['level', '@node-rs/crc32', 'snappy', '@grpc/proto-loader'],
     plugins: [levelPackage],
     // Bundled CommonJS packages call require() for modules of Node.js.

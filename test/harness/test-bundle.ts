@@ -57,7 +57,7 @@ export async function bundleTests(
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     packages: 'external',
     plugins: [sourcePlaces(edit)],
     sourcemap: true,

@@ -1,9 +1,7 @@
 /** The options of V8 for processes that run tests or simulations. The servers that they start don't get them. */
 
 export const V8_OPTIONS: readonly string[] = [
-  // Much code becomes hot, but not for long. So it is optimised later, and with less inlining. Newer versions of V8
-  // refuse the option for the budget.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+  // Much code becomes hot, but not for long. So it is optimised with less inlining.
   '--max-inlined-bytecode-size-cumulative=200',
   // Most objects die with their test, so fewer collections copy less.
   '--min-semi-space-size=32',

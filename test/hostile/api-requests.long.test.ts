@@ -180,7 +180,7 @@ describe('hostile requests', () => {
     await reset();
     let before = await picture();
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...CALLS), body, async (subject, payload) => {
+      fc.property(fc.constantFrom(...CALLS), body, async (subject, payload) => {
         const answer = await call(client, subject, payload);
         assert.ok(answer !== undefined, `${subject} was not answered`);
         const { type, error } = JSON.parse(answer.payload) as {
@@ -216,7 +216,7 @@ describe('hostile requests', () => {
       'CONSUMER.DELETE.KEPT',
     );
     await fc.assert(
-      fc.asyncProperty(verbs, token, async (verb, name) => {
+      fc.property(verbs, token, async (verb, name) => {
         const config = verb.startsWith('CONSUMER')
           ? { stream_name: 'KEPT', config: { name } }
           : { name, config: { name } };

@@ -14,7 +14,7 @@ async function runExample(file: string, heading: string): Promise<string> {
   const page = readFileSync(join(ROOT, file), 'utf8');
   const example = new RegExp(`^## ${heading}\n[^]*?^\`\`\`[jt]s\n([^]*?)^\`\`\``, 'm');
   const [, source] = example.exec(page) ?? assert.fail(`${file} has no example under "${heading}"`);
-  const { code } = await transform(source!, { loader: 'ts', target: 'node20' });
+  const { code } = await transform(source!, { loader: 'ts', target: 'node26' });
   const flags = ['--test-reporter=tap', '--input-type=module', '-e', code];
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
   return (await promisify(execFile)(process.execPath, flags, { cwd: ROOT, env })).stdout;

@@ -73,9 +73,9 @@ test('a message may name any number of queue groups', () => {
   assert.deepEqual(operationsIn([`LMSG a + r ${groups.join(' ')} 2\r\nhi\r\n`]), [`a <r> [${groups.join()}] |hi`]);
 });
 
-test('the result does not depend on where the bytes are split', () => {
+test('the result does not depend on where the bytes are split', async () => {
   const cuts = fc.array(fc.nat(SESSION.length), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, (places) => {
       const sorted = [0, ...places.sort((a, b) => a - b), SESSION.length];
       const chunks = sorted.slice(1).map((end, i) => SESSION.slice(sorted[i], end));

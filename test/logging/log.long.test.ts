@@ -208,7 +208,7 @@ test('a fatal line follows all earlier ones, though the process ends at once', (
     logger.fatal({}, 'last');
     process.exit(1);`;
   const run = (stderr: number | 'pipe') =>
-    spawnSync(process.execPath, ['--import', 'tsx', '--input-type', 'module', '--eval', program], {
+    spawnSync(process.execPath, ['--input-type', 'module', '--eval', program], {
       stdio: ['ignore', 'ignore', stderr],
       encoding: 'utf8',
       maxBuffer: Infinity,
@@ -235,7 +235,7 @@ test(
     void [process.stdout, process.stderr];
     console.log(readFileSync('/proc/self/fdinfo/2', 'utf8'));`;
     for (const rest of ['2>&1', '2>&1 | cat']) {
-      const script = `"$0" --import tsx --input-type module --eval "$1" ${rest}`;
+      const script = `"$0" --input-type module --eval "$1" ${rest}`;
       const output = execFileSync('sh', ['-c', script, process.execPath, program], { encoding: 'utf8' });
       assert.match(output, /started/);
       assert.equal(Number.parseInt(/^flags:\s*(\d+)/m.exec(output)![1]!, 8) & constants.O_NONBLOCK, 0, rest);

@@ -121,12 +121,12 @@ test('the version is printed without Node.js', () => {
 
 test('an old version of Node.js gets an error that names the required one', () => {
   const disguise = join(temporaryDirectory('package'), 'old-node.cjs');
-  writeFileSync(disguise, `Object.defineProperty(process, 'versions', { value: { node: '18.20.0' } });`);
+  writeFileSync(disguise, `Object.defineProperty(process, 'versions', { value: { node: '24.11.0' } });`);
   const { status, stderr } = spawnSync('node', ['--require', disguise, join(ROOT, 'bin', 'millrace'), 'help'], {
     encoding: 'utf8',
   });
   assert.equal(status, 1);
-  assert.match(stderr, /^millrace: needs Node\.js 20\.19 or later, .*\n$/);
+  assert.match(stderr, /^millrace: needs Node\.js 26 or later, .*\n$/);
 });
 
 test('a package that was never built explains what to do', () => {

@@ -19,7 +19,7 @@ const PROGRAM = `
 `;
 
 test('the pages of a heap that has shrunk return to the kernel', { skip: process.platform !== 'linux' }, () => {
-  const flags = ['--import', 'tsx', '--max-semi-space-size=4', '--input-type=module', '--eval', PROGRAM];
+  const flags = ['--max-semi-space-size=4', '--input-type=module', '--eval', PROGRAM];
   const returnedBytes = Number(execFileSync(process.execPath, flags, { encoding: 'utf8' }));
   assert.ok(returnedBytes >= 60 * MIB, `only ${returnedBytes} bytes`);
 });

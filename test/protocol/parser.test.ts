@@ -132,8 +132,8 @@ const piece = fc.oneof(
 );
 const mutated = fc.array(piece, { maxLength: 12 }).map((pieces) => Buffer.from(pieces.join(''), 'latin1'));
 
-test('damaged sessions give the same result however they are split, and nothing is parsed after a failure', () => {
-  fc.assert(
+test('damaged sessions give the same result however they are split, and nothing is parsed after a failure', async () => {
+  await fc.assert(
     fc.property(mutated, fc.array(fc.nat(200), { maxLength: 6 }), (input, cuts) => {
       const whole = parse(input);
       const within = cuts.map((cut) => Math.min(cut, input.length));
@@ -145,8 +145,8 @@ test('damaged sessions give the same result however they are split, and nothing 
   );
 });
 
-test('random bytes never throw', () => {
-  fc.assert(
+test('random bytes never throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       parse(Buffer.from(bytes));
     }),

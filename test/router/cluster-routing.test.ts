@@ -396,7 +396,7 @@ test('frames that are cut, changed or random neither throw nor deliver beyond th
   client.received = '';
   for (let end = 0; end < whole.length; end++) router.remoteMessages(node, whole.subarray(0, end));
   assert.equal(await client.roundTrip(), 'PONG\r\n');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255))), fc.uint8Array(), (changes, tail) => {
       const frame = Buffer.concat([whole, tail]);
       for (const [at, byte] of changes) frame[at] = byte;

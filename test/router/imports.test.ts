@@ -117,13 +117,13 @@ test('other nodes learn of interest in an imported subject as interest in the ex
   assert.deepEqual([...node.announced], []);
 });
 
-test('imported messages are delivered exactly to subscriptions that match their local subjects', () => {
+test('imported messages are delivered exactly to subscriptions that match their local subjects', async () => {
   const token = fc.constantFrom('m', '1', '2', '*');
   const filter = fc
     .tuple(fc.array(token, { minLength: 1, maxLength: 4 }), fc.boolean())
     .map(([tokens, rest]) => [...tokens, ...(rest ? ['>'] : [])].join('.'));
   const digit = fc.constantFrom('1', '2');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(filter, { maxLength: 6 }), digit, digit, (filters, first, second) => {
       const node = startNode(MAPPED);
       const inbox = new Inbox(1);

@@ -68,8 +68,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ kind: 'endTurn' as const }) },
 );
 
-test('a message reaches exactly the subscriptions with a matching filter, whatever subscriptions come and go', () => {
-  fc.assert(
+test('a message reaches exactly the subscriptions with a matching filter, whatever subscriptions come and go', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const { router, turnEnd } = startRouter();
       const inbox = new Inbox(1);

@@ -34,8 +34,8 @@ const pattern = fc
 const patterns = fc.array(pattern, { maxLength: 4 });
 const literal = fc.constantFrom(...EVERY_SUBJECT);
 
-test('patterns cover a subject exactly if they match everything that it matches', () => {
-  fc.assert(
+test('patterns cover a subject exactly if they match everything that it matches', async () => {
+  await fc.assert(
     fc.property(patterns, pattern, (cover, subject) => {
       const expected = EVERY_SUBJECT.filter((each) => subjectMatches(subject, each)).every((each) =>
         cover.some((one) => subjectMatches(one, each)),
@@ -46,9 +46,9 @@ test('patterns cover a subject exactly if they match everything that it matches'
   );
 });
 
-test('a user can publish and receive exactly what is allowed and not denied', () => {
+test('a user can publish and receive exactly what is allowed and not denied', async () => {
   const rules = fc.record({ allow: fc.option(patterns, { nil: undefined }), deny: patterns });
-  fc.assert(
+  await fc.assert(
     fc.property(rules, rules, pattern, literal, (publish, subscribe, filter, subject) => {
       const options: PermissionOptions = { publish, subscribe, responses: undefined };
       const user = new UserPermissions(options);

@@ -174,14 +174,14 @@ test('a logged CONNECT contains no secret, however it is written', () => {
   assert.equal(show('{"pass":["hidden"]}').includes('hidden'), false);
 });
 
-test('binary data from clients is escaped in the log, and can be restored', () => {
+test('binary data from clients is escaped in the log, and can be restored', async () => {
   assert.equal(printable('a\n[INF] b\u001b[2J\u202e é'), String.raw`a\n[INF] b\x1b[2J\u202e é`);
   assert.equal(
     quotedBytes(Buffer.from([0x22, 0x5c, 0, 0x7f, 0xff, 0xc3, 0xa9, 0xe2, 0x82])),
     String.raw`"\"\\\x00\x7f\xffé\xe2\x82"`,
   );
   assert.equal(quotedBytes(Buffer.from('q\u200b\u00a0\ufffd😀')), String.raw`"q\u200b\u00a0` + '\ufffd😀"');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const line = quotedBytes(Buffer.from(bytes));
       assert.doesNotMatch(line, /[\p{Cc}\p{Zl}\p{Zp}]/u);

@@ -1,4 +1,4 @@
-/** Flips a bit in every byte of a small data directory: `npx tsx test/storage/flip-all.ts`. This takes minutes. */
+/** Flips a bit in every byte of a small data directory: `node test/storage/flip-all.ts`. This takes minutes. */
 import { flipBytes } from './flips.ts';
 
 const outcomes = await flipBytes(() => true);

@@ -101,7 +101,7 @@ class Judges {
   #judgeOnce(directory: string, expected: readonly string[]): Promise<FlipOutcome['result']> {
     const worker = (this.#worker ??= fork(join(import.meta.dirname, 'flip-worker.ts'), {
       stdio: 'ignore',
-      execArgv: ['--import', 'tsx'],
+      execArgv: [],
     }));
     return new Promise((resolve) => {
       const died = (): void => {

@@ -14,9 +14,9 @@ import { checkpoint, openFixture, readAll, sortedPages } from './stream-fixture.
 
 const SEEDED = { seed: 1, numRuns: sampleCount(200) };
 
-test('a column of any safe integers is read as it was written', () => {
+test('a column of any safe integers is read as it was written', async () => {
   const number = fc.oneof(fc.nat(3), fc.nat(100), fc.maxSafeNat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(number, { maxLength: 50 }), (numbers) => {
       const encoded = Buffer.alloc(numbers.length * MAX_BYTES_PER_NUMBER);
       const end = writeRuns(encoded, 0, Float64Array.from(numbers), numbers.length);
@@ -28,9 +28,9 @@ test('a column of any safe integers is read as it was written', () => {
   );
 });
 
-test('words come back from their runs, also after the largest steps up and down', () => {
+test('words come back from their runs, also after the largest steps up and down', async () => {
   const word = fc.oneof(fc.nat(3), fc.nat(100), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 50 }), (numbers) => {
       const encoded = Buffer.alloc(numbers.length * MAX_BYTES_PER_NUMBER);
       const end = writeRuns(encoded, 0, Uint32Array.from(numbers), numbers.length);

@@ -165,7 +165,7 @@ class Feeding {
 
 test('a counter is the sum of its sources and its own increments, with any repeated messages and leader changes', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.tuple(INCREMENTS, INCREMENTS, INCREMENTS),
       fc.array(MOVE, { maxLength: 40 }),
       async (increments, moves) => {

@@ -27,9 +27,9 @@ function answers(result: ReturnType<Fixture['submit']>): (string | number | unde
   });
 }
 
-test('adding two counter values of any size gives the exact sum', () => {
+test('adding two counter values of any size gives the exact sum', async () => {
   const count = fc.oneof(fc.maxSafeInteger().map(BigInt), fc.bigInt());
-  fc.assert(
+  await fc.assert(
     fc.property(count, count, (a, b) => {
       const sum = addCounts(parseCount(a.toString())!, parseCount(b.toString())!);
       assert.equal(sum.toString(), (a + b).toString());
@@ -37,9 +37,9 @@ test('adding two counter values of any size gives the exact sum', () => {
   );
 });
 
-test('reading any payload as a counter value gives a number or nothing', () => {
+test('reading any payload as a counter value gives a number or nothing', async () => {
   const json = fc.oneof(fc.string(), fc.json());
-  fc.assert(
+  await fc.assert(
     fc.property(json, fc.option(json, { nil: undefined }), (payload, sources) => {
       const counter = readCounter(Buffer.from(payload), sources);
       assert.ok(counter === undefined || ['number', 'bigint'].includes(typeof counter.total));

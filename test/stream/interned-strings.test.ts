@@ -4,9 +4,9 @@ import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { InternedStrings } from '../../src/stream/store/interned-strings.ts';
 
-test('the string table agrees with a plain map after any additions and removals', () => {
+test('the string table agrees with a plain map after any additions and removals', async () => {
   const step = fc.tuple(fc.boolean(), fc.string({ maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const strings = new InternedStrings();
       const model = new Map<string, number>();

@@ -141,7 +141,7 @@ test('a stream with messages copied from another one is the same after a restore
     maxLength: 60,
   });
   await fc.assert(
-    fc.asyncProperty(gaps, async (steps) => {
+    fc.property(gaps, async (steps) => {
       const live = await openFixture({ restoring: true });
       let seq = 0;
       let timeUs = START_US;

@@ -76,8 +76,7 @@ export class Queues {
     const { link } = streams;
     this.#measured.delete(name);
     if (inFlight > 0) await consumers.restart(name);
-    let trimmed = (): void => undefined;
-    const done = new Promise<void>((resolve) => (trimmed = resolve));
+    const { promise: done, resolve: trimmed }: PromiseWithResolvers<void> = Promise.withResolvers();
     const unsubscribe = router.subscribe(
       link.account.name,
       config.deliver_subject,

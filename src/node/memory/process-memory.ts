@@ -13,7 +13,7 @@ const UNCOUNTED_SHARE = 0.25;
 /** If no option sets the limit of the old generation, V8 gives it at least this share of the whole heap's limit. */
 const OLD_SHARE = 0.95;
 /**
- * Node.js 24 keeps the pages that its heap no longer needs, where buffers can't use them. Only its most thorough
+ * V8 keeps the pages that its heap no longer needs, where buffers can't use them. Only its most thorough
  * collection returns them, which takes twice as long as a usual one. So that runs for this much, and for a small heap.
  */
 const POOL_RELEASE = { minPooledBytes: 12 * MIB, maxHeapBytes: 64 * MIB };

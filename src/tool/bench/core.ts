@@ -50,8 +50,7 @@ export const SUB = command({
     const expected = queue === undefined ? count * clients : count;
     let listening = 0;
     let received = 0;
-    let finish = (): void => undefined;
-    const finished = new Promise<void>((resolve) => (finish = resolve));
+    const { promise: finished, resolve: finish }: PromiseWithResolvers<void> = Promise.withResolvers();
     await measure(context, { clients, count: expected, size: 0, name: 'sub' }, async ({ connection, share }) => {
       const callback = (error: Error | null, message: Msg): void => {
         if (error !== null) return;

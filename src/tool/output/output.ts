@@ -1,11 +1,12 @@
 /** Writes a command's results to stdout: as text for users, or with --json as JSON. */
 import { once } from 'node:events';
+import type { Writable } from 'node:stream';
 import { facts, table, type Column, type TableSection } from './table.ts';
 import type { Style } from './style.ts';
 import { forTerminal, harmlessLine } from './terminal.ts';
 
 /** A terminal also has a size. */
-export type Destination = NodeJS.WritableStream & {
+export type Destination = Writable & {
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly rows?: number;

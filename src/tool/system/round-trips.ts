@@ -116,8 +116,7 @@ async function measureLatency(
   const share = new Share(measurement, progress);
   const sentAt = new Map<number, number>();
   let received = 0;
-  let finish = (): void => undefined;
-  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const { promise: finished, resolve: finish }: PromiseWithResolvers<void> = Promise.withResolvers();
   receiver.subscribe(subject, {
     callback: (error, message) => {
       if (error !== null) return;

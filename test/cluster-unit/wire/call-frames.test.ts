@@ -72,9 +72,9 @@ test('answers from leaders include their progress, and requests include the prog
   });
 });
 
-test('a refusal and a failure arrive with their reason', () => {
+test('a refusal and a failure arrive with their reason', async () => {
   const outcomes = fc.constantFrom('failed' as const, 'refused' as const);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeNat(), outcomes, fc.string(), (id, outcome, reason) => {
       const reply = { id, outcome, reason };
       assert.deepEqual(

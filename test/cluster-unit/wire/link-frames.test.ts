@@ -15,8 +15,8 @@ const name = fc.string({ minLength: 1, maxLength: 20 });
 const integer = fc.maxSafeNat();
 const body = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));
 
-test('decoding a packet returns its frames in order, without copying them', () => {
-  fc.assert(
+test('decoding a packet returns its frames in order, without copying them', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.integer({ min: 1, max: 200 }), body)), (frames) => {
       const kinds = frames.map(([kind]) => kind);
       const bodies = frames.map(([, bytes]) => bytes);
@@ -29,8 +29,8 @@ test('decoding a packet returns its frames in order, without copying them', () =
   );
 });
 
-test('packets have the bytes of the generated code, which decodes them alike', () => {
-  fc.assert(
+test('packets have the bytes of the generated code, which decodes them alike', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.record({ kind: fc.integer({ min: 1, max: 200 }), body }, NO_NULL_PROTOTYPE)), (frames) => {
       const packet = encodePacket(
         frames.map(({ kind }) => kind),
@@ -56,11 +56,11 @@ test('a packet contains only the selected frames', () => {
   assert.deepEqual(kinds, [2]);
 });
 
-test('nodes, interest and leaders are decoded as they were encoded', () => {
+test('nodes, interest and leaders are decoded as they were encoded', async () => {
   const queue = fc.option(name, { nil: undefined });
   const interest = fc.record({ account: name, subject: name, queue, members: fc.nat() }, NO_NULL_PROTOTYPE);
   const leadership = fc.record({ group: integer, term: integer, leading: fc.boolean() }, NO_NULL_PROTOTYPE);
-  fc.assert(
+  await fc.assert(
     fc.property(name, integer, fc.array(interest), fc.array(leadership), (text, id, interests, table) => {
       const from = {
         ...describe(text, '[::1]:1'),
@@ -86,13 +86,13 @@ test('nodes, interest and leaders are decoded as they were encoded', () => {
   );
 });
 
-test("messages for forming a group, and a node's state, are decoded as they were encoded", () => {
+test("messages for forming a group, and a node's state, are decoded as they were encoded", async () => {
   const node = name.map(nodeId);
   const ballot = fc.record({ round: fc.nat(), node }, NO_NULL_PROTOTYPE);
   const group = fc.record({ id: name, voters: fc.array(node), learners: fc.array(node) }, NO_NULL_PROTOTYPE);
   const maybe = <T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
     fc.option(arbitrary, { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(
       maybe(ballot),
       maybe(ballot),
@@ -130,8 +130,8 @@ const DECODERS: readonly ((bytes: Buffer) => unknown)[] = [
   ...(['form', 'join', 'api'] as const).map((call) => (bytes: Buffer) => decodeReply(bytes, () => call)),
 ];
 
-test('arbitrary bytes are refused without an exception', () => {
-  fc.assert(
+test('arbitrary bytes are refused without an exception', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       for (const decode of DECODERS) decode(Buffer.from(bytes));
     }),

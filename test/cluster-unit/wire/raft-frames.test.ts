@@ -37,8 +37,8 @@ function appendFrame(entries: readonly Entry[]): Buffer {
   return encodeRaft([{ group: 7 as GroupId, message }]);
 }
 
-test('any messages and all notices decode to what was encoded', () => {
-  fc.assert(
+test('any messages and all notices decode to what was encoded', async () => {
+  await fc.assert(
     fc.property(someMessages, (messages) => {
       assert.deepEqual(decodeRaft(encodeRaft(messages), link), messages);
     }),
@@ -47,8 +47,8 @@ test('any messages and all notices decode to what was encoded', () => {
     assert.deepEqual(decodeRaft(encodeRaft(notice), link), notice);
 });
 
-test('the decoder throws on no input', () => {
-  fc.assert(
+test('the decoder throws on no input', async () => {
+  await fc.assert(
     fc.property(
       fc.array(groupMessage, { minLength: 1, maxLength: 3 }),
       fc.array(fc.tuple(fc.nat(), fc.nat(255))),
@@ -59,7 +59,7 @@ test('the decoder throws on no input', () => {
       },
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       decodeRaft(Buffer.from(bytes), link);
     }),
@@ -89,8 +89,8 @@ test('decoding copies small records, so that they do not keep the frame in memor
   assert.equal(message.entries[1]!.record.buffer, frame.buffer);
 });
 
-test('the coder of appends writes the bytes of the generated code, with the writer of protobufjs as well', () => {
-  fc.assert(
+test('the coder of appends writes the bytes of the generated code, with the writer of protobufjs as well', async () => {
+  await fc.assert(
     fc.property(codedByHand, (sent) => {
       const frame = encodeByHand(sent)!;
       assert.deepEqual(frame, encodeGenerated(sent));
@@ -101,9 +101,9 @@ test('the coder of appends writes the bytes of the generated code, with the writ
   );
 });
 
-test('the coder of appends and the generated code read any damaged frame alike, or both refuse it', () => {
+test('the coder of appends and the generated code read any damaged frame alike, or both refuse it', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(codedByHand, edits, fc.option(fc.nat()), (sent, changes, cut) => {
       const whole = encodeByHand(sent)!;
       for (const [at, byte] of changes) whole[at % whole.length] = byte;

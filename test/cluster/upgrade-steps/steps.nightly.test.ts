@@ -28,6 +28,7 @@ interface Step<Subject> {
 }
 
 const BEFORE_FIRST_NODE: readonly Step<Load>[] = [
+  { says: 'Node.js 26', coveredBy: ['node/package.long.test.ts'] },
   { says: 'cluster.authorization', follow: before.closeClusterPort },
   { says: "new version's `-t`", follow: before.correctEmptySettings },
   { says: 'reply subject', follow: before.ackOnReplySubject },

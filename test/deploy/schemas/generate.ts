@@ -6,8 +6,8 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import * as ts from 'typescript/sync';
 import type { Shape } from '../schemas.ts';
-import ts from 'typescript';
 
 const MODULES = [
   [
@@ -35,11 +35,12 @@ if (!existsSync(join(modules, 'kubernetes-models')))
 const files = MODULES.flatMap(([path, kinds]) =>
   kinds.map((kind) => ({ kind, file: join(modules, path, `${kind}.d.ts`) })),
 );
-const program = ts.createProgram(
+using compiler = new ts.API();
+const program = compiler.createProgram(
   files.map(({ file }) => file),
   { strict: true, skipLibCheck: true, moduleResolution: ts.ModuleResolutionKind.Bundler, module: ts.ModuleKind.ESNext },
 );
-const checker = program.getTypeChecker();
+const checker = program.getProject().checker;
 
 /** Members by name; `!` at the end of a name: it must be there. */
 const types: Record<string, Record<string, Shape>> = {};
@@ -52,7 +53,7 @@ function shapeOf(type: ts.Type): Shape {
   if (plain.flags & ts.TypeFlags.StringLike) return 'text';
   if (plain.flags & ts.TypeFlags.NumberLike) return 'number';
   if (plain.flags & ts.TypeFlags.BooleanLike) return 'boolean';
-  if (plain.isUnion()) return unionOf(plain.types.map(shapeOf));
+  if (plain.isUnionType()) return unionOf(plain.getTypes().map(shapeOf));
   if (checker.isArrayType(plain)) return { listOf: shapeOf(checker.getTypeArguments(plain as ts.TypeReference)[0]!) };
   const index = checker.getIndexTypeOfType(plain, ts.IndexKind.String);
   if (index !== undefined) return { mapOf: shapeOf(index) };
@@ -71,7 +72,7 @@ function unionOf(shapes: readonly Shape[]): Shape {
 function nameOf(type: ts.Type): string {
   const known = names.get(type);
   if (known !== undefined) return known;
-  const given = type.symbol.name.replace(/^I(?=[A-Z])/, '');
+  const given = type.getSymbol()!.name.replace(/^I(?=[A-Z])/, '');
   const name = given !== '__type' && types[given] === undefined ? given : `type${names.size}`;
   names.set(type, name);
   const members: Record<string, Shape> = {};

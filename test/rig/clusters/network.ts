@@ -4,15 +4,12 @@
  */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { ServerProcess } from '../../harness/server-process.ts';
 import type { Change, Order, RelaySettings, Report } from './relay-thread.ts';
 
-/** The thread loads its TypeScript by itself, because the rig also runs as a part of bundled tests. */
-const THREAD_FILES = [createRequire(import.meta.url).resolve('tsx/cjs'), join(import.meta.dirname, 'relay-thread.ts')];
-const THREAD_PROGRAM = THREAD_FILES.map((file) => `require(${JSON.stringify(file)});`).join('');
+const THREAD_PROGRAM = join(import.meta.dirname, 'relay-thread.ts');
 const CHANGE_PATIENCE_MS = 60_000;
 /** A line of /proc/net/tcp for an open connection: its local port, its remote port and its inode. */
 const ESTABLISHED = /: \w+:(\w+) \w+:(\w+) 01(?: +\S+){5} +(\d+)/g;
@@ -30,7 +27,7 @@ export class Network {
   /** `delayMs`: the time that bytes take in each direction. */
   constructor(delayMs = 0) {
     const workerData: RelaySettings = { delayMs, changes: this.#changes };
-    this.#thread = new Worker(THREAD_PROGRAM, { eval: true, execArgv: [], workerData });
+    this.#thread = new Worker(THREAD_PROGRAM, { execArgv: [], workerData });
     this.#thread.on('message', (report: Report) => {
       if (report.kind === 'opened') this.#awaitedPorts.get(report.node)!(report.port);
       else void this.#nameOrigin(report.ports);

@@ -143,8 +143,8 @@ const anySession = fc
   .array(fc.oneof({ weight: 9, arbitrary: anyFrame }, { weight: 1, arbitrary: noise }), { maxLength: 12 })
   .map((parts) => Buffer.concat(parts));
 
-test('random bytes give the same result, however they are split', () => {
-  fc.assert(
+test('random bytes give the same result, however they are split', async () => {
+  await fc.assert(
     fc.property(anySession, fc.array(fc.nat(2000), { maxLength: 5 }), fc.boolean(), (session, cuts, compression) => {
       const ends = [...cuts.map((cut) => Math.min(cut, session.length)), session.length].sort((a, b) => a - b);
       const pieces = ends.map((end, i) => session.subarray(i === 0 ? 0 : ends[i - 1], end));

@@ -14,13 +14,13 @@ const SOURCE_BYTES = 1000;
 const TARGET = SOURCE_BYTES + STEP_BYTES;
 const MEMORY_BYTES = 3 * TARGET;
 
-test('the WebAssembly module and the function in JavaScript remove masks alike, at any offset', () => {
+test('the WebAssembly module and the function in JavaScript remove masks alike, at any offset', async () => {
   const memories = [createUnmaskMemory(MEMORY_BYTES), unmaskMemoryWithoutModule(MEMORY_BYTES)];
   assert.match(String(memories[0]!.unmask), /native code/);
   const source = Uint8Array.from({ length: SOURCE_BYTES }, (_, i) => i * 7 + (i >> 8));
   for (const { bytes } of memories) bytes.set(source);
   const place = fc.integer({ min: 0, max: SOURCE_BYTES - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(place, place, fc.nat(100), fc.integer(), (one, other, shift, mask) => {
       const [from, end] = [Math.min(one, other), Math.max(one, other) + 1];
       const expected = source.slice(from, end).map((byte, i) => byte ^ (mask >>> (8 * (i % 4))));

@@ -55,7 +55,7 @@ export class NodeProgram<Exports> {
         write: false,
         format: 'cjs',
         platform: 'node',
-        target: 'node20',
+        target: 'node26',
         logLevel: 'error',
       } as const),
       external: ['snappy', '@node-rs/crc32', 'bcryptjs'],

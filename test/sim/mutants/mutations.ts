@@ -2,7 +2,7 @@
  * Finds the small mistakes that could be made in a file of the server, and writes them into its text as switches. So one
  * bundle holds all mutants of a campaign, and a process turns one of them on (switches.ts).
  */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 
 export interface Mutation {
   /** Relative to src/. */
@@ -24,8 +24,7 @@ const OTHER_COMPARISON: Readonly<Record<string, string | undefined>> = {
 /** Calls that only watch the server. A mistake in them breaks no promise. */
 const OBSERVING = /^invariant$|\b(logger|metrics)\??\./i;
 
-export function mutationsOf(path: string, text: string): Mutation[] {
-  const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+export function mutationsOf(path: string, file: ts.SourceFile): Mutation[] {
   const found: Mutation[] = [];
   const visit = (node: ts.Node, isInFunction: boolean): void => {
     const call = ts.isExpressionStatement(node) ? node.expression : node;
@@ -35,7 +34,7 @@ export function mutationsOf(path: string, text: string): Mutation[] {
       const [start, end] = [part.getStart(), part.end];
       found.push({ path, line: file.getLineAndCharacterOfPosition(start).line + 1, start, end, what, switched });
     }
-    ts.forEachChild(node, (child) => {
+    node.forEachChild((child) => {
       visit(child, isInFunction || ts.isFunctionLike(node));
     });
   };

@@ -13,6 +13,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { API } from 'typescript/sync';
 import { SOURCES } from '../../harness/test-bundle.ts';
 import { bundled } from '../bundled.ts';
 import { Random } from '../random.ts';
@@ -113,9 +114,10 @@ async function isFound(trials: TrialProcess, mutant: number, from: number, to: n
 
 function draw(count: number): Mutation[] {
   const paths = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).sort();
+  using compiler = new API();
   const all = paths
     .filter((path) => path.endsWith('.ts') && values.in.some((prefix) => path.startsWith(prefix)))
-    .flatMap((path) => mutationsOf(path, readFileSync(join(SOURCES, path), 'utf8')));
+    .flatMap((path) => mutationsOf(path, compiler.createSourceFileFromFile(join(SOURCES, path)).sourceFile));
   const drawn: Mutation[] = [];
   for (const one of new Random(Number(values.draw)).shuffled(all)) {
     const overlaps = ({ path, start, end }: Mutation): boolean =>

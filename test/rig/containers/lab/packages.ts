@@ -52,7 +52,7 @@ export async function installPackages(cache: string): Promise<void> {
   }
   const conda = (folder: string, names: readonly string[]): string =>
     `micromamba create --yes --quiet --channel conda-forge --prefix "$PWD/${folder}" ${names.join(' ')}`;
-  if (!existsSync(join(cache, 'node/bin/node'))) await install('Node.js', conda('node', ['nodejs=24']));
+  if (!existsSync(join(cache, 'node/bin/node'))) await install('Node.js', conda('node', ['nodejs=26']));
   if (!existsSync(join(cache, 'tools/bin/rclone'))) {
     await install('Kubernetes', conda('tools', [...KUBERNETES, 'kubernetes-helm', 'coredns', 'rclone']));
   }

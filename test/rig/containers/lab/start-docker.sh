@@ -35,7 +35,7 @@ END
 
 # This build of Node.js looks for OpenSSL's configuration where it was installed, and fails if that is below /root.
 # The Dockerfile's apt-get finds its packages installed, and has no mirror to ask.
-stand_in node:24-trixie-slim /lab/node --build-context npm=/lab/parts/npm-cache --build-context debs=/lab/parts/debs <<END
+stand_in node:26-trixie-slim /lab/node --build-context npm=/lab/parts/npm-cache --build-context debs=/lab/parts/debs <<END
 COPY --from=debs *.deb /debs/
 RUN DEBIAN_FRONTEND=noninteractive dpkg --install /debs/*.deb && rm -rf /debs /etc/apt/sources.list /etc/apt/sources.list.d/*
 COPY bin /usr/local/bin
