@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../../../scripts/manifest-inputs.ts';
+import { extractSources, LAST_RELEASE } from '../../../harness/releases.ts';
 import { quote, sh } from '../shell.ts';
 
 const DEBIAN = [
@@ -11,6 +12,7 @@ const DEBIAN = [
 /** The packages that the Dockerfile installs. */
 const IN_IMAGE = ['restic', 'ca-certificates'];
 const KUBERNETES = ['server', 'node', 'client'].map((part) => `kubernetes-${part}=1.34`);
+const FILL_CACHE = 'npm ci --ignore-scripts --no-audit --cache ../npm-cache';
 
 export async function installPackages(cache: string): Promise<void> {
   mkdirSync(join(cache, 'parts'), { recursive: true });
@@ -58,12 +60,16 @@ export async function installPackages(cache: string): Promise<void> {
   }
   const lock = join(cache, 'parts/lock.done');
   if (!existsSync(lock) || !readFileSync(lock).equals(readFileSync(join(ROOT, 'package-lock.json')))) {
-    // The image's build has no network, and finds its packages in this cache.
+    // The builds of the images have no network, and find their packages in this cache.
+    const previous = join(cache, 'parts/previous-modules');
+    mkdirSync(previous, { recursive: true });
+    extractSources(LAST_RELEASE.commit, previous, ['package.json', 'package-lock.json']);
+    await install("the last release's packages", `cd ${quote(previous)} && ${FILL_CACHE}`);
     await install(
       "the project's packages",
       `mkdir -p parts/modules && cd parts/modules
       cp ${quote(ROOT)}/package.json ${quote(ROOT)}/package-lock.json .
-      npm ci --ignore-scripts --no-audit --cache ../npm-cache
+      ${FILL_CACHE}
       npm config get registry >../registry
       cp package-lock.json ../lock.done`,
     );

@@ -45,3 +45,5 @@ RUN useradd --uid 1000 --user-group --create-home node
 COPY --from=npm _cacache /root/.npm/_cacache
 RUN npm config set offline=true audit=false update-notifier=false registry=$(cat /lab/parts/registry)
 END
+# The last release may name an earlier Node.js, and runs on this one too.
+docker tag node:26-trixie-slim "node:$(sed -n 's/^ARG NODE=//p' /lab/work/previous/Dockerfile)-trixie-slim"
