@@ -322,8 +322,9 @@ export class Lane {
     // A sick node may never answer, so its time runs even before another task waits.
     if (this.#route.isSick(node)) this.#replacedAtMs ??= nowMs;
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
-    if (!holdsUpWork && !this.#underWay[0]!.mayRepeat) return false;
-    const isHurried = this.#route.isLate(node) && this.#underWay.every((task) => task.mayRepeat);
+    const mayRepeatAll = this.#underWay.every((task) => task.mayRepeat);
+    if (!holdsUpWork && !mayRepeatAll) return false;
+    const isHurried = mayRepeatAll && this.#route.isLate(node);
     return nowMs - (this.#replacedAtMs ??= nowMs) >= (isHurried ? SICK_NODE_ANSWER_MS : REPLACED_TIMEOUT_MS);
   }
 

@@ -3,10 +3,21 @@ import assert from 'node:assert/strict';
 import { settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
 import { cutOneWay, stallDisk } from '../sim/sick/ailments.ts';
+import type { Stage } from '../sim/stage.ts';
 import { connect, LASTING } from './probe.ts';
 
 /** The first message fills a submission, so the second one goes into the next. */
 const PAYLOADS = ['1'.repeat(300_000), '2'];
+
+/** Creates the stream S, and connects a device to a node that doesn't lead it. */
+async function deviceBesideLeader(stage: Stage, replicas: number) {
+  await connect(stage, 'first');
+  await createStream(stage, 'S', { subjects: ['t'], num_replicas: replicas });
+  const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
+  const leader = stage.world.node(name!);
+  const node = stage.world.nodes.find((each) => each !== leader)!;
+  return { leader, node, device: await connect(stage, 'device', { node }) };
+}
 
 for (const stream of ['$MQTT_msgs', 'S']) {
   const title = `${stream} stores a batch in order after its leader has lost the first message and refused the second`;
@@ -50,12 +61,7 @@ for (const isLost of [true, false]) {
   const fate = isLost ? 'was lost on its way to the leader' : 'has found no leader';
   scenario(`a message that ${fate} is stored once after a long outage`, { nodes: 3, mqtt: '' }, async (stage) => {
     const { world, operator } = stage;
-    await connect(stage, 'first');
-    await createStream(stage, 'S', { subjects: ['t'], num_replicas: 1 });
-    const [name] = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
-    const leader = world.node(name!);
-    const node = world.nodes.find((each) => each !== leader)!;
-    const device = await connect(stage, 'device', { node });
+    const { leader, node, device } = await deviceBesideLeader(stage, 1);
 
     const mend = world.network.cut(node.host, leader.host);
     let acknowledged = isLost ? device.publish('t', 'x', { qos: 1 }) : undefined;
@@ -105,3 +111,63 @@ for (const timeout of ['5s', '10s']) {
     mend();
   });
 }
+
+scenario(
+  'a lost message is not repeated ahead of one that waits for a leader',
+  { nodes: 3, mqtt: '' },
+  async (stage) => {
+    const { world, operator } = stage;
+    const { leader, node, device } = await deviceBesideLeader(stage, 1);
+
+    // The message of QoS 0 keeps the node from repeating the second submission, while the first waits for a leader.
+    const mend = world.network.cut(node.host, leader.host);
+    const packets = [...PAYLOADS, '0'].map((payload, at) => {
+      const qos = payload === '0' ? 0 : 1;
+      return device.wire.encode({
+        cmd: 'publish',
+        topic: 't',
+        payload,
+        qos,
+        messageId: at + 1,
+        retain: false,
+        dup: false,
+      });
+    });
+    device.wire.write(Buffer.concat(packets));
+    await world.sleep(150);
+    leader.kill();
+    mend();
+    await world.sleep(3900);
+    leader.start();
+    for (const id of [1, 2]) assert.equal((await device.next('puback')).messageId, id);
+    const stored = await storedPayloads(operator.admin, 'S');
+    assert.deepEqual(
+      stored.map((payload) => payload[0]),
+      ['1', '2'],
+    );
+  },
+);
+
+scenario(
+  "a NATS publish behind a device's gets the answer of a former leader",
+  { nodes: 3, mqtt: '' },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, node, device } = await deviceBesideLeader(stage, 3);
+    const [publisher, admin] = [stage.client('publisher', { node }), stage.client('admin', { node: leader })];
+    await Promise.all([publisher.connected(), admin.connected()]);
+    await world.sleep(500);
+
+    const mend = cutOneWay(stage, { from: node, to: leader });
+    device.send('t', 'device', { qos: 1 });
+    await world.sleep(3);
+    const answer = publisher.request('t', 'client');
+    await world.sleep(3);
+    const preferred = world.nodes.find((each) => each !== leader && each !== node)!.name;
+    void admin.request('$JS.API.STREAM.LEADER.STEPDOWN.S', JSON.stringify({ placement: { preferred } }));
+    await world.sleep(1500);
+    mend();
+    assert.notEqual(await answer, undefined);
+    assert.deepEqual(await storedPayloads(stage.operator.admin, 'S'), ['device', 'client']);
+  },
+);

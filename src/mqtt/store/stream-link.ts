@@ -297,6 +297,8 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       } else if (pending.request.mayRepeat === false) {
         continue;
       } else if (!pending.wasTaken || (!pending.wasRepeated && ageMs >= apiTimeoutMs / 2)) {
+        // A repetition must not pass an earlier message that is held back below.
+        if (pending.stream !== undefined && slowStreams.has(pending.stream)) continue;
         // While this node still tries to store the last attempt, a repetition would be stored as well.
         if (pending.wasTaken && pending.stream?.isWorkingOn?.(pending.submission) === true) {
           slowStreams.add(pending.stream);
