@@ -53,6 +53,8 @@ export abstract class LeaderTask {
   attempt = 0;
   /** True if the task still waits after its deadline, as long as there is ample room. */
   outlastsOutage = false;
+  /** True if the task's sender calls `leaveIfReplaced` itself before its time runs out. */
+  isHurriedBySender = false;
 
   /** Memory that the task needs while it waits. */
   abstract readonly bytes: number;
@@ -322,8 +324,10 @@ export class Lane {
     // A sick node may never answer, so its time runs even before another task waits.
     if (this.#route.isSick(node)) this.#replacedAtMs ??= nowMs;
     // After a handover, the former leader's answer is worth waiting for, unless that holds up other work.
+    const first = this.#underWay[0]!;
     const mayRepeatAll = this.#underWay.every((task) => task.mayRepeat);
-    if (!holdsUpWork && !mayRepeatAll) return false;
+    const awaitsRepetition = mayRepeatAll || (first.mayRepeat && !first.isHurriedBySender);
+    if (!holdsUpWork && !awaitsRepetition) return false;
     const isHurried = mayRepeatAll && this.#route.isLate(node);
     return nowMs - (this.#replacedAtMs ??= nowMs) >= (isHurried ? SICK_NODE_ANSWER_MS : REPLACED_TIMEOUT_MS);
   }

@@ -171,3 +171,21 @@ scenario(
     assert.deepEqual(await storedPayloads(stage.operator.admin, 'S'), ['device', 'client']);
   },
 );
+
+scenario(
+  'a NATS publish with an id is repeated although one without follows it',
+  { nodes: 3, mqtt: '' },
+  async (stage) => {
+    const { leader, node } = await deviceBesideLeader(stage, 3);
+    const publisher = stage.client('publisher', { node });
+    await publisher.connected();
+    await stage.world.sleep(500);
+
+    const mend = cutOneWay(stage, { from: node, to: leader });
+    const answer = publisher.request('t', 'first', { headers: { 'Nats-Msg-Id': 'first' } });
+    await stage.world.sleep(3);
+    void publisher.request('t', 'second');
+    assert.notEqual(await answer, undefined);
+    mend();
+  },
+);
