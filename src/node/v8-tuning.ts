@@ -5,9 +5,6 @@
  * survived, however long that took, so every node that works at all would end up with the largest size. That size only
  * pays while collections are frequent. V8 shrinks it again by itself when a node falls idle.
  *
- * Buffers count towards the heap's own limit. With their separate one, V8 starts a full collection for about every 64 MB
- * of them, which costs some twenty times as much as the small one that would free them.
- *
  * The best optimiser is kept for the hottest functions. V8 has a quick one too, whose code is nearly as good for
  * a function that runs once for each batch or request.
  */
@@ -41,7 +38,6 @@ const V8: Engine = {
   configure() {
     // `bin/millrace` keeps the compiled code now. V8 would refuse it at the next start if it had other options.
     (process as NodeJS.EventEmitter).emit('beforeV8Options');
-    setFlagsFromString('--external-memory-accounted-in-global-limit');
     setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_TURBOFAN}`);
   },
   allowGrowth(isAllowed) {

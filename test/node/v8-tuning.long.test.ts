@@ -62,20 +62,3 @@ test('V8 follows its option for the growth of the young generation while it runs
     console.log(sizeAfterWork(1) * 2 <= sizeAfterWork(2));`;
   assert.equal(execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' }), 'true\n');
 });
-
-test('buffers that die young cause small collections, and hardly any full one', () => {
-  const program = `
-    import { PerformanceObserver, constants } from 'node:perf_hooks';
-    import { setImmediate } from 'node:timers/promises';
-    import { tuneV8 } from '${new URL('../../src/node/v8-tuning.ts', import.meta.url).href}';
-    tuneV8({ after: (_, task) => task(), monotonicMs: () => performance.now() });
-    let full = 0;
-    new PerformanceObserver((list) => {
-      full += list.getEntries().filter(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR).length;
-    }).observe({ entryTypes: ['gc'] });
-    for (let i = 0; i < 2000; i++) await setImmediate(Buffer.allocUnsafeSlow(2 ** 20));
-    console.log(String(full));`;
-  const flags = ['--initial-old-space-size=192', '--input-type=module', '--eval', program];
-  const full = Number(execFileSync(process.execPath, flags, { encoding: 'utf8' }));
-  assert.ok(full <= 3, `${full} full collections`);
-});
