@@ -35,10 +35,12 @@ export { essentialHeaders } from './pull/pull-admission.ts';
 export { OpenPull, PullCounts } from './pull/pull-counts.ts';
 export {
   CONSUMER_DELETED,
+  type HeartbeatPosition,
   isHeartbeat,
   isPinRefusal,
   isServerShutdown,
   LEADERSHIP_CHANGE,
+  positionIn,
   requestTimeout,
   totalUnfilled,
   unfilledIn,

@@ -406,6 +406,22 @@ test('without a leader, a request gets its heartbeats, and ends with its counts 
   assert.deepEqual(await bench.failOver(), []);
 });
 
+test('without a leader, a heartbeat repeats the position of the last message or heartbeat', async () => {
+  const heartbeat = (consumerSeq: number, seq: number): string =>
+    `100 Idle Heartbeat\r\nNats-Last-Consumer: ${consumerSeq}\r\nNats-Last-Stream: ${seq}`;
+  for (const last of ['message', 'heartbeat']) {
+    const bench = new Bench();
+    await bench.pull({ batch: 5, expires: 30 * SECOND, idle_heartbeat: 10 * SECOND });
+    await bench.status(OLD, heartbeat(3, 8));
+    bench.deliver(1, { ack: '$JS.ACK.S.C.1.9.4.0.0' });
+    if (last === 'heartbeat') await bench.status(OLD, heartbeat(4, 12));
+    bench.statuses.length = 0;
+    await bench.elect(undefined);
+    await bench.pass(11_000);
+    assert.deepEqual(bench.statuses, [heartbeat(4, last === 'message' ? 9 : 12)]);
+  }
+});
+
 test('a request without an expiry outlasts any outage, unless it does not want to wait', async () => {
   const bench = new Bench();
   await bench.elect(undefined);

@@ -8,7 +8,14 @@
  */
 import { LATE_STATUS_MS, NO_WAIT_TIMEOUT_MS } from '../time-limits.ts';
 import type { PullRequestBody } from './pull-request.ts';
-import { BARE_HEARTBEAT, requestTimeout, unfilledIn, type Unfilled } from './status-messages.ts';
+import {
+  BARE_HEARTBEAT,
+  type HeartbeatPosition,
+  idleHeartbeat,
+  requestTimeout,
+  unfilledIn,
+  type Unfilled,
+} from './status-messages.ts';
 
 export class OpenPull implements Unfilled {
   /** A byte string. */
@@ -70,13 +77,16 @@ export class PullCounts {
     return ended;
   }
 
-  /** Ends the expired requests among those that no consumer serves, and returns the statuses that are due for them. */
-  standIn(nowMs: number, isUnserved: (pull: OpenPull) => boolean): Buffer[] {
+  /**
+   * Ends the expired requests among those that no consumer serves, and returns the statuses that are due for them.
+   * `position`: the last one that the client was told. An ordered consumer takes any other, or none, for a gap.
+   */
+  standIn(nowMs: number, isUnserved: (pull: OpenPull) => boolean, position?: HeartbeatPosition): Buffer[] {
     const statuses = this.end((pull) => pull.givesUpAtMs <= nowMs && isUnserved(pull)).map(requestTimeout);
     for (const pull of this.#pulls) {
       if (pull.heartbeatAtMs > nowMs || !isUnserved(pull)) continue;
       pull.heartbeatAtMs = nowMs + pull.body.heartbeatMs;
-      statuses.push(BARE_HEARTBEAT);
+      statuses.push(position ? idleHeartbeat(position.consumerSeq, position.seq, undefined) : BARE_HEARTBEAT);
     }
     return statuses;
   }

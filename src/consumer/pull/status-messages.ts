@@ -73,3 +73,14 @@ export function idleHeartbeat(lastConsumerSeq: number, lastStreamSeq: number, st
   if (stalledOn !== undefined) headers.push(`Nats-Consumer-Stalled: ${stalledOn}`);
   return status('100 Idle Heartbeat', ...headers);
 }
+
+/** The last delivery that a heartbeat names. Both are 0 if it names none. */
+export interface HeartbeatPosition {
+  readonly consumerSeq: number;
+  readonly seq: number;
+}
+
+export function positionIn(heartbeat: Buffer): HeartbeatPosition {
+  const number = (name: string): number => Number(headerValue(heartbeat, name)) || 0;
+  return { consumerSeq: number('Nats-Last-Consumer'), seq: number('Nats-Last-Stream') };
+}
