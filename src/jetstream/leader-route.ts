@@ -53,13 +53,16 @@ export abstract class LeaderTask {
   attempt = 0;
   /** True if the task still waits after its deadline, as long as there is ample room. */
   outlastsOutage = false;
-  /** True if the task's sender calls `leaveIfReplaced` itself before its time runs out. */
-  isHurriedBySender = false;
 
   /** Memory that the task needs while it waits. */
   abstract readonly bytes: number;
   /** Whether the task may be carried out twice. */
   abstract readonly mayRepeat: boolean;
+
+  /** True if the task may be repeated only because its sender allows it. That calls `leaveIfReplaced` by itself. */
+  get isHurriedBySender(): boolean {
+    return false;
+  }
 
   /** This node leads the stream. Calls `lane.settle` exactly once, possibly before it returns. */
   abstract runHere(lane: Lane): void;

@@ -172,20 +172,22 @@ scenario(
   },
 );
 
-scenario(
-  'a NATS publish with an id is repeated although one without follows it',
-  { nodes: 3, mqtt: '' },
-  async (stage) => {
-    const { leader, node } = await deviceBesideLeader(stage, 3);
+for (const isBehindDevice of [false, true]) {
+  const title = `a NATS publish with an id${isBehindDevice ? ', behind QoS 2,' : ''} is repeated although one without follows`;
+  scenario(title, { nodes: 3, mqtt: 'js_api_timeout: "10s"' }, async (stage) => {
+    const { leader, node, device } = await deviceBesideLeader(stage, 3);
     const publisher = stage.client('publisher', { node });
     await publisher.connected();
+    await device.publish('t', 'early', { qos: 2 });
     await stage.world.sleep(500);
 
     const mend = cutOneWay(stage, { from: node, to: leader });
+    if (isBehindDevice) device.send('t', 'device', { qos: 2 });
+    await stage.world.sleep(3);
     const answer = publisher.request('t', 'first', { headers: { 'Nats-Msg-Id': 'first' } });
     await stage.world.sleep(3);
     void publisher.request('t', 'second');
     assert.notEqual(await answer, undefined);
     mend();
-  },
-);
+  });
+}

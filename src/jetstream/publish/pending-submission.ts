@@ -47,7 +47,15 @@ export class PendingSubmission extends LeaderTask {
   }
 
   get mayRepeat(): boolean {
-    return this.submission.sendersAllowRepeat || (this.#ingest.remembersIds() && allHaveIds(this.submission));
+    return this.submission.sendersAllowRepeat || this.#isRecognisable;
+  }
+
+  override get isHurriedBySender(): boolean {
+    return this.submission.sendersAllowRepeat && !this.#isRecognisable;
+  }
+
+  get #isRecognisable(): boolean {
+    return this.#ingest.remembersIds() && allHaveIds(this.submission);
   }
 
   get bytes(): number {
