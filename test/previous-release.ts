@@ -34,6 +34,7 @@ const OUTDATED: readonly (readonly [file: string, title: string])[] = [
 ];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
+const BUILDER = 'test/harness/release-builds.ts';
 
 const filters = process.argv.slice(2);
 const { version, commit } = LAST_RELEASE;
@@ -44,6 +45,8 @@ try {
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
   }
   for (const path of ['node_modules', '.git']) symlinkSync(join(ROOT, path), join(checkout, path));
+  // The release's own builder of earlier releases needs a package that is no longer installed.
+  cpSync(join(ROOT, BUILDER), join(checkout, BUILDER));
   // As deep as src/, because the launcher finds the executable by its own place.
   cpSync(join(ROOT, 'src'), join(checkout, 'current'), { recursive: true });
   for (const module of ENTRANCES) {
