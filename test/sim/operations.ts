@@ -20,13 +20,6 @@ const STEP_MS = 90_000;
 const NEWS_MS = 500;
 /** A difference of digests is decided within this time, unless other faults hold that up. */
 const DIGEST_VOTE_MS = 1500;
-/** A step-down that is still in progress counts as a handover for at most this much longer. */
-const OWED_MS = 1000;
-const OWED_POLL_MS = 50;
-
-function isHandingOver(handle: GroupHandle): boolean {
-  return privateOf(handle, '#handovers') !== 0;
-}
 
 export type DamageName = keyof typeof DAMAGES | 'lostEnd';
 export const DAMAGE_NAMES = [...Object.keys(DAMAGES), 'lostEnd'] as readonly DamageName[];
@@ -197,13 +190,6 @@ export const OPERATIONS = {
       await api(operator.admin, `STREAM.LEADER.STEPDOWN.${stream}`);
       await world.sleep(random.pick([0, 300]) * random.next());
     }
-    // The answer comes at once, but the leader first sends what it owes to its readers.
-    const handles = stage.inspector.processes.flatMap(({ host }) => [...host.groups()]);
-    const leaving = handles.filter(isHandingOver);
-    void world.excuses.during('handover', async () => {
-      const endMs = world.nowMs + OWED_MS;
-      while (leaving.some(isHandingOver) && world.nowMs < endMs) await world.sleep(OWED_POLL_MS);
-    });
   },
 
   /** A user is added or removed, on every node that serves. No other client may notice. */

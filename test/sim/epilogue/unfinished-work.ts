@@ -4,8 +4,6 @@
  * notice until it is needed again.
  */
 import { FirstContact } from '../../../src/cluster/first-contact.ts';
-import { LeaderRoute } from '../../../src/jetstream/leader-route.ts';
-import { RESTORE_PART_TIMEOUT_MS } from '../../../src/jetstream/time-limits.ts';
 import { Eraser } from '../../../src/raft/group/upkeep/eraser.ts';
 import { fieldsOf } from '../probed.ts';
 import type { Stage } from '../stage.ts';
@@ -43,17 +41,11 @@ export async function checkUnfinishedWork({ world }: Stage): Promise<void> {
         // The objects of a client that was just leaving may end in any state. Looking for one is costly, so that waits.
         const searchMs = world.nowMs + SETTLING_MS / 2;
         const isDropped = (): boolean => world.nowMs > searchMs && !objectsOf(server!).has(object);
-        const limitMs = limitOf(object);
+        const limitMs = object instanceof Eraser ? ERASURE_MS : SETTLING_MS;
         await world.within(limitMs, what, () => !isStuck(object, name, fieldsOf(object)[name]) || isDropped());
       }
     }
   }
-}
-
-function limitOf(object: object): number {
-  if (object instanceof Eraser) return ERASURE_MS;
-  // The part of an abandoned restore waits this long for the leader of its deleted stream.
-  return object instanceof LeaderRoute ? RESTORE_PART_TIMEOUT_MS : SETTLING_MS;
 }
 
 /** True if the object's class sets the field only while it is empty. */
