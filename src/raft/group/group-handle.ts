@@ -33,7 +33,7 @@ import type {
   StateMachine,
 } from '../types.ts';
 
-/** The bytes that an unfit leader may propose ahead of its own disk: enough for the time until it has handed over. */
+/** The bytes that a leaving leader may propose ahead of its own disk: enough for the time until it has handed over. */
 const MAX_AHEAD_BYTES = 64 * 1024;
 
 /** The group behind a handle. */
@@ -106,11 +106,14 @@ export class Handle implements GroupHandle {
     );
   }
 
-  /** An unfit leader waits for the disks of a majority instead of its own, so that it can record its last work. */
+  /**
+   * A leader that hands over, or is unfit, waits for the disks of a majority instead of its own. So it can record its
+   * last work while its disk stands still.
+   */
   get #mayLeaveDiskBehind(): boolean {
     const { core } = this.#group;
     if (core.commitIndex !== core.lastIndex || this.#aheadBytes >= MAX_AHEAD_BYTES) return false;
-    return this.#node.fitness.reasonToLeave !== undefined;
+    return this.#handovers > 0 || this.#node.fitness.reasonToLeave !== undefined;
   }
 
   canProposeConcurrently(bytes: number): boolean {
@@ -243,9 +246,9 @@ export class Handle implements GroupHandle {
     const { machine, members, isLeader } = this.#group;
     if (!isLeader) return false;
     this.#handovers++;
-    // An unfit leader may now propose what has waited for its disk. Sent to the successor, it would lose its order.
+    // The leader may now propose what has waited for its disk. Sent to the successor, it would lose its order.
+    this.welcomeProposals();
     const isUnfit = this.#node.fitness.reasonToLeave !== undefined;
-    if (isUnfit) this.welcomeProposals();
     if (!members.isAlone) await machine.beforeHandover?.(isUnfit ? HURRIED_HANDOVER_MS : undefined);
     const taken = await this.#transfer(to ?? this.#fittestSuccessor());
     if (--this.#handovers === 0 && !taken) machine.staysLeader?.();

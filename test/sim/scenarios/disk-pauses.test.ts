@@ -277,6 +277,20 @@ scenario('a leader that steps down sends a recorded backlog over many turns', SL
   });
 });
 
+scenario('a leader that steps down records its last deliveries without its paused disk', THREE, async (stage) => {
+  const places = await setUp(stage, 600);
+  const cure = stallDisk(stage, places.leader, 'syncs');
+  const arrivalsMs = await readWithoutAcks(stage, places.client);
+  await stage.world.sleep(100);
+  assert.equal(arrivalsMs.length, 0);
+  stepDown(places);
+  const isDone = (): boolean => arrivalsMs.length === 600 && termOf(stage) === 2;
+  await stage.world.within(300, 'all messages, and a new leader', isDone);
+  cure();
+  await stage.world.sleep(1000);
+  assert.deepEqual([arrivalsMs.length, termOf(stage)], [600, 2]);
+});
+
 scenario('a reader without acks that begins while its only node stops misses nothing', SLOW_TURNS, async (stage) => {
   const { leader, client } = await setUp(stage, 600, { num_replicas: 1 });
   await stage.client('lingering', { node: leader, stays: true }).connected();
