@@ -27,6 +27,8 @@ export interface LeaderQuestion<C extends CallName> {
   readonly timeoutMs?: number;
   /** For a call that other nodes than the leader can answer: see `LeaderRoute.openLane`. */
   readonly findNode?: () => NodeId | undefined;
+  /** The caller's own lane to the group, which it closes to end the wait. Default: a new one. */
+  readonly lane?: Lane;
   /** Runs around each attempt, for example to wait for memory first. */
   readonly around?: (node: NodeId, attempt: () => Promise<Answer<C>>) => Promise<Answer<C>>;
 }
@@ -46,10 +48,9 @@ export function askLeader<C extends CallName>(
     return cluster.calls.call(node, call, typeof question === 'function' ? question(timeoutMs) : question, timeoutMs);
   };
   const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
+  const lane = settings.lane ?? route.openLane(settings.group, settings.findNode);
   return new Promise((resolve, reject) => {
-    route
-      .openLane(settings.group, settings.findNode)
-      .send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
+    lane.send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
   });
 }
 

@@ -1,8 +1,13 @@
 /** Tests restores that an election of the meta leader interrupts, or whose sequences are very high. */
 import assert from 'node:assert/strict';
+import { LeaderRoute } from '../../../src/jetstream/leader-route.ts';
 import { MAX_CHOSEN_SEQ } from '../../../src/stream/index.ts';
 import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
+import { objectsOf } from '../epilogue/server-objects.ts';
+import { privateOf } from '../probed.ts';
 import { contentOf, createStream, restart, scenario } from '../scenario.ts';
+
+const TIMED = { nodes: 3, inspected: {}, isTestOnly: true };
 
 scenario(
   'a sender that waits for the end of its restore learns of an election at once',
@@ -33,6 +38,34 @@ scenario(
     assert.equal(await streamInfo(sender, 'COPY'), undefined);
   },
 );
+
+scenario('a restore that an election ends stops waiting for the leader of its stream', TIMED, async (stage) => {
+  const { world, operator, inspector } = stage;
+  await createStream(stage, 'KEPT', { num_replicas: 3 });
+  await operator.admin.request('KEPT', 'message');
+  const chunks: string[] = [];
+  operator.admin.subscribe('chunks', ({ payload }) => chunks.push(payload));
+  await api(operator.admin, 'STREAM.SNAPSHOT.KEPT', { deliver_subject: 'chunks' });
+  const leader = world.node('n1');
+  await api(operator.system, 'META.LEADER.STEPDOWN', { placement: { preferred: leader.name } });
+  await world.sleep(1000);
+
+  const sender = stage.client('sender', { node: leader });
+  const request = { config: { name: 'COPY', num_replicas: 3 }, state: {} };
+  const begun = await api<{ deliver_subject: string }>(sender, 'STREAM.RESTORE.COPY', request);
+  const route = objectsOf(leader.server!)
+    .keys()
+    .find((object) => object instanceof LeaderRoute)!;
+  const mends = world.nodes.filter((node) => node !== leader).map(({ host }) => world.network.cut(leader.host, host));
+  for (const chunk of chunks) sender.publish(begun!.deliver_subject, chunk, { reply: sender.newInbox() });
+  await world.within(2000, 'the restore fails', () => leader.logged.has('stream.restore_failed'));
+  const isDeleted = (): boolean => inspector.replicasOf('COPY').every(({ node }) => node === leader.name);
+  await world.within(3000, 'the other nodes delete the stream', isDeleted);
+  for (const mend of mends) mend();
+  await stage.healthy();
+  await world.sleep(2000);
+  assert.equal(privateOf(route, '#waitingTasks'), 0);
+});
 
 scenario('a stream that has grown beyond the highest first sequence can be restored', { nodes: 1 }, async (stage) => {
   const { admin } = stage.operator;
