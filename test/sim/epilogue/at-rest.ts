@@ -1,6 +1,5 @@
 /** When the workloads have ended, the replicas agree, and the servers give back what they have taken. */
 import assert from 'node:assert/strict';
-import { LINK_END_LINGER_MS } from '../../../src/leafnode/time-limits.ts';
 import { GroupCheckpoints } from '../../../src/raft/group/checkpoints/group-checkpoints.ts';
 import type { Group } from '../../../src/raft/group/group.ts';
 import { Host } from '../../../src/raft/host/host.ts';
@@ -19,9 +18,7 @@ export async function checkAtRest({ world, operator, inspector }: Stage, wasCalm
   );
   for (const node of world.nodes) {
     const what = (): string => `${node.name} has released its memory (${node.bytesInTransit().join(', ')})`;
-    await world.within(SETTLING_MS, what, () => node.bytesInTransit().every((held) => held.startsWith('leafOutput')));
-    // A leaf link that its far side has ended keeps its last output for a while, because that side may still read it.
-    await world.within(LINK_END_LINGER_MS, what, () => node.bytesInTransit().length === 0);
+    await world.within(SETTLING_MS, what, () => node.bytesInTransit().length === 0);
   }
   for (const { node, host } of inspector.processes) {
     assert(host instanceof Host);

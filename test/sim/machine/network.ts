@@ -52,6 +52,8 @@ interface Segment {
   unsentBytes: number;
 }
 
+type Written = (error?: Error) => void;
+
 interface Listener {
   readonly process: Process;
   readonly accept: (socket: Socket) => void;
@@ -71,7 +73,7 @@ export class Socket {
   #queuedBytes = 0;
   /** When the latest lost packet gets through. Data that is written until then travels with it. */
   #repeatedAtMs = 0;
-  #whenRoom: (() => void)[] = [];
+  #whenRoom: Written[] = [];
   #isMoving = false;
   #isPaused = false;
   #isReading = true;
@@ -87,9 +89,12 @@ export class Socket {
     this.#send('open');
   }
 
-  /** Keeps `bytes`, which must not change afterwards. */
-  write(bytes: Buffer, written?: () => void): void {
-    if (this.#hasEnded) return;
+  /** Keeps `bytes`, which must not change afterwards. `written` gets an error if the connection was ended or reset. */
+  write(bytes: Buffer, written?: Written): void {
+    if (this.#hasEnded) {
+      if (written !== undefined) this.#failWrite(written);
+      return;
+    }
     watchForPoison(bytes, 'the network');
     const path = this.#network.path(this.host, this.peer.host);
     path.packets++;
@@ -128,6 +133,7 @@ export class Socket {
     this.#segments = [];
     this.#hasEnded = true;
     this.process?.whenAwake(this.#tell.bind(this, 'end'));
+    for (const written of this.#whenRoom.splice(0)) this.#failWrite(written);
   }
 
   pause(): void {
@@ -138,6 +144,12 @@ export class Socket {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.peer.#moveIn(0);
+  }
+
+  #failWrite(written: Written): void {
+    this.process!.defer(() => {
+      written(Object.assign(new Error('write EPIPE'), { code: 'EPIPE', syscall: 'write' }));
+    });
   }
 
   #stopReading(): void {

@@ -267,6 +267,26 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
   }
 });
 
+test('writes to a connection that was reset fail, whether they wait for room or come later', async () => {
+  const world = new World({ seed: 1, nodes: 0 });
+  const { clients, network } = world;
+  await world.run(async () => {
+    network.listen(clients, 1, (socket) => {
+      socket.pause();
+    });
+    const socket = network.connect(clients, `${clients.host}:1`);
+    const write = (bytes: number): Promise<Error | undefined> =>
+      new Promise((done) => {
+        socket.write(Buffer.alloc(bytes), done);
+      });
+    const waiting = write(1024 * 1024);
+    await world.sleep(10);
+    network.reset(clients.host, clients.host);
+    for (const error of await Promise.all([waiting, write(1)])) assert.match(String(error), /EPIPE/);
+  });
+  assertNoViolation(world.history);
+});
+
 test('a power cut keeps what was synced, and any pages of the rest', () => {
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= 50; seed++) {
