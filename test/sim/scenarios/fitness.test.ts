@@ -368,6 +368,30 @@ scenario(
 );
 
 scenario(
+  'a link that one message silences for seconds counts as cut, and the handover fails no publish',
+  { ...THREE, ...THIRD_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const load = await startLoad(stage, 3, 500);
+    const causes: unknown[] = [];
+    load.leader.onLog = (event, { facts }) => {
+      if (event === 'node.unfit') causes.push(facts);
+    };
+    await stage.addStream('LARGE', { num_replicas: 3 });
+    await stage.eventually(`${load.leader.name} leads LARGE`, async () => {
+      await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.LARGE', { placement: { preferred: load.leader.name } });
+      return leadership(stage, 'LARGE').leader === load.leader.name;
+    });
+    const cure = thinLinks(stage, load.third, 8);
+    await stage.client('bulky', { node: load.door }).request('LARGE', 'x'.repeat(30_000));
+    await world.within(3000, `${load.door.name} leads`, () => leadership(stage).leader === load.door.name);
+    assert.deepEqual(causes, [{ cause: 'linkCut' }]);
+    cure();
+    assert.ok((await load.finish()) < 1000);
+  },
+);
+
+scenario(
   'no leadership moves on a network that has been losing a few packets everywhere',
   { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
   async (stage) => {
