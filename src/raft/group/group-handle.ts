@@ -98,12 +98,14 @@ export class Handle implements GroupHandle {
    */
   get canPropose(): boolean {
     const { core, takesInputs } = this.#group;
-    return (
+    const can =
       core.canPropose &&
       takesInputs &&
       (core.durableIndex === core.lastIndex || this.#mayLeaveDiskBehind) &&
-      this.#hasRoom
-    );
+      this.#hasRoom;
+    // It may be false only between two turns of this group. A state machine that has seen that waits for a call.
+    if (!can) this.#couldPropose = false;
+    return can;
   }
 
   /**
@@ -123,10 +125,7 @@ export class Handle implements GroupHandle {
   }
 
   get #hasRoom(): boolean {
-    if (!this.#group.feed.holdsProposals) return this.#proposals.hasRoom;
-    // A hold may begin and end between two turns of this group, and the state machine must hear of its end.
-    this.#couldPropose = false;
-    return false;
+    return !this.#group.feed.holdsProposals && this.#proposals.hasRoom;
   }
 
   propose(record: Buffer): LogIndex | undefined {

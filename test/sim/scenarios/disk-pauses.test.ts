@@ -1,10 +1,12 @@
 /** Tests that a pause of a disk moves nothing, and that neither it nor an orderly handover costs a message. */
 import assert from 'node:assert/strict';
+import type { RunningNode } from '../../../src/node/assembly/planned-stop.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api, outcomeOf, settledMembers } from '../clients/jetstream.ts';
-import { withSmallLimits } from '../probed.ts';
+import { pathsOf } from '../faults.ts';
+import { privateOf, withSmallLimits } from '../probed.ts';
 import { contentOf, createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import { allOf, slowDisk, stallDisk, throttleProcessor } from '../sick/ailments.ts';
@@ -290,6 +292,33 @@ scenario('a leader that steps down records its last deliveries without its pause
   await stage.world.sleep(1000);
   assert.deepEqual([arrivalsMs.length, termOf(stage)], [600, 2]);
 });
+
+// The inspector would let the publish be written beside the entry that waits.
+scenario(
+  'a leader whose step-down fails while its disk pauses takes publishes again',
+  { nodes: 3, isTestOnly: true },
+  async (stage) => {
+    const { world } = stage;
+    const { leader, others } = await setUp(stage, 1);
+    const client = stage.client('publisher', { node: leader });
+    for (const node of world.nodes) for (const path of pathsOf(world, node)) path.extraDelayMs = 2;
+    await client.request('S.new', 'x');
+    await world.sleep(500);
+    const cure = stallDisk(stage, leader, 'syncs');
+    await client.request('S.new', 'x');
+    const { host } = (privateOf(leader.server!, '#node') as RunningNode).cluster;
+    const handle = [...host.groups()].find(({ id }) => id !== META_GROUP)!;
+    stepDown({ leader, others, client });
+    await world.within(500, 'the handover begins', () => privateOf(handle, '#handovers') !== 0, 0.01);
+    others[1]!.kill();
+    await world.within(3000, 'the handover fails', () => privateOf(handle, '#handovers') === 0, 0.1);
+    // The group has no turn between the publish and the end of the pause.
+    const answer = client.request('S.new', 'x');
+    await world.sleep(1);
+    cure();
+    assert.deepEqual([outcomeOf(await answer).kind, handle.status.term], ['done', 1]);
+  },
+);
 
 scenario('a reader without acks that begins while its only node stops misses nothing', SLOW_TURNS, async (stage) => {
   const { leader, client } = await setUp(stage, 600, { num_replicas: 1 });
