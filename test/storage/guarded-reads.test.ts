@@ -4,7 +4,9 @@ import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { pause } from '../../src/base/runtime.ts';
 import { Semaphore } from '../../src/base/concurrency/semaphore.ts';
+import { BatchLog } from '../../src/storage/log/batch-log.ts';
 import { GuardedReads } from '../../src/storage/log/guarded-reads.ts';
+import type { SegmentFiles } from '../../src/storage/log/segment-files.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 
 const VALUE = Buffer.of(1);
@@ -35,4 +37,17 @@ test('reads in a queue that stands still are given up', async () => {
 
 test('a patient read outlasts the time limit', async () => {
   assert.deepEqual(await givenUp([60, 60], true), []);
+});
+
+test('a read that fails is reported as a fault of the disk, unless the log was closed before it', async () => {
+  const reasons: string[] = [];
+  const open = () => Promise.reject(new Error('bad file'));
+  const files = { list: () => Promise.resolve([]), open } as unknown as SegmentFiles;
+  for (const isClosed of [true, false]) {
+    const reads = new GuardedReads(new ManualRuntime(), (_location, reason) => reasons.push(reason));
+    const log = await BatchLog.open(files, 1, 1024, reads);
+    if (isClosed) await log.close();
+    assert.equal(await log.read({ segment: 1, offset: 0, bytes: 1 }), undefined);
+    assert.deepEqual(reasons, isClosed ? [] : ['bad file']);
+  }
 });

@@ -376,6 +376,7 @@ export class BatchLog {
 
   async close(): Promise<void> {
     await this.whenWritten();
+    this.#reads.endReports();
     await this.#active?.close();
     const unused = await this.#next?.file.catch(() => undefined);
     await unused?.close();

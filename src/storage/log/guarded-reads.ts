@@ -16,7 +16,7 @@ export type ReadFailureListener = (location: Location, reason: string) => void;
 
 export class GuardedReads {
   readonly #runtime: Runtime;
-  readonly #onFailure: ReadFailureListener | undefined;
+  #onFailure: ReadFailureListener | undefined;
   /** Reads that are overdue, and that the disk has still not ended. */
   readonly #hanging = new Set<Location>();
   #begun = 0;
@@ -37,6 +37,11 @@ export class GuardedReads {
   /** Call it when the log is open. Until then, every read is patient. */
   beginLimits(): void {
     this.#isLimited = true;
+  }
+
+  /** Call it before the log's files are closed. Leftover reads then fail, which says nothing about the disk. */
+  endReports(): void {
+    this.#onFailure = undefined;
   }
 
   /** Resolves with the result of `read`, or with undefined if that fails. Unless `isPatient`, so does a hang. */
