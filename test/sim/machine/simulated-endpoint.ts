@@ -140,7 +140,10 @@ export class SimulatedEndpoint implements Endpoint {
       socket.write(tagged(TAG.answer, encodeDescription(accepted.welcome)));
       accepted.open({
         write: (packet, written) => {
-          socket.write(tagged(TAG.packet, packet), written);
+          // Like gRPC, it doesn't report the end of a write that has failed.
+          socket.write(tagged(TAG.packet, packet), (error) => {
+            if (error === undefined) written();
+          });
         },
         end,
       });
