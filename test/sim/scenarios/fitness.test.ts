@@ -368,26 +368,16 @@ scenario(
 );
 
 scenario(
-  'a link that one message silences for seconds counts as cut, and the handover fails no publish',
-  { ...THREE, ...THIRD_TIER },
+  'with handovers turned off, a follower gets a message that makes its slow link look cut',
+  { ...THREE, ...THIRD_TIER, jetstream: 'sick_leader_patience: off' },
   async (stage) => {
-    const { world } = stage;
-    const load = await startLoad(stage, 3, 500);
-    const causes: unknown[] = [];
-    load.leader.onLog = (event, { facts }) => {
-      if (event === 'node.unfit') causes.push(facts);
-    };
-    await stage.addStream('LARGE', { num_replicas: 3 });
-    await stage.eventually(`${load.leader.name} leads LARGE`, async () => {
-      await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.LARGE', { placement: { preferred: load.leader.name } });
-      return leadership(stage, 'LARGE').leader === load.leader.name;
-    });
-    const cure = thinLinks(stage, load.third, 8);
-    await stage.client('bulky', { node: load.door }).request('LARGE', 'x'.repeat(30_000));
-    await world.within(3000, `${load.door.name} leads`, () => leadership(stage).leader === load.door.name);
-    assert.deepEqual(causes, [{ cause: 'linkCut' }]);
-    cure();
-    assert.ok((await load.finish()) < 1000);
+    await stage.addStream('S', { num_replicas: 3 });
+    const [leader, door, third] = (await membersOf(stage)) as [ServerNode, ServerNode, ServerNode];
+    thinLinks(stage, third, 32);
+    await stage.client('app', { node: door }).request('S', 'x'.repeat(200_000));
+    await stage.world.sleep(20_000);
+    assert.deepEqual([leader.logged.has('node.unfit'), leadership(stage).term], [true, 1]);
+    assert.equal(stage.inspector.replicaOn('S', third).instance.state().messages, 1);
   },
 );
 
