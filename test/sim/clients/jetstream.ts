@@ -35,6 +35,7 @@ export interface StreamInfo {
 export interface ConsumerInfo {
   readonly name: string;
   readonly config: Readonly<Record<string, unknown>>;
+  readonly ack_floor: { readonly stream_seq: number };
   readonly num_pending: number;
   readonly num_ack_pending: number;
 }
