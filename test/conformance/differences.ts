@@ -347,7 +347,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Reading',
-    what: '`write_deadline` disconnects a client only if it reads nothing for that long, and its PINGs may wait while it reads.',
+    what: '`write_deadline` disconnects a client only if the server [sees no progress](rare-cases.md#slow-readers) for that long, and its PINGs may wait while it reads.',
     why: '`nats-server` also disconnects clients that read steadily over a slow link.',
   },
   {
