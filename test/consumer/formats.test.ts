@@ -149,6 +149,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
   log.finishThrough(77, 600);
   log.wait('inbox');
   log.unwait('inbox');
+  log.raiseFloor();
   log.exhaust(3);
   const writer = new ByteWriter();
   log.takeInto(writer);
@@ -168,6 +169,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     redirect: note('redirect'),
     scheduleReplay: note('scheduleReplay'),
     takeBack: note('takeBack'),
+    raiseFloor: note('raiseFloor'),
     finish: note('finish'),
     finishThrough: note('finishThrough'),
     exhaust: note('exhaust'),
@@ -197,6 +199,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     ['finishThrough', 77, 600],
     ['wait', 'inbox'],
     ['unwait', 'inbox'],
+    ['raiseFloor'],
     ['exhaust', 3],
   ]);
 });

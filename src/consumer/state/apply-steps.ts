@@ -73,6 +73,9 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     takeBack: (consumerSeq, seq) => {
       state.takeBack(consumerSeq, seq);
     },
+    raiseFloor: () => {
+      state.raiseFloor();
+    },
     scheduleReplay: (replay) => {
       state.replay = replay;
     },

@@ -51,6 +51,7 @@ const STEP = {
   redirect: 25,
   scheduleReplay: 26,
   takeBack: 27,
+  raiseFloor: 28,
 } as const;
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -83,6 +84,7 @@ export interface ProgressSteps {
   redirect(seq: number): void;
   takeBack(consumerSeq: number, seq: number): void;
   scheduleReplay(replay: ReplaySchedule): void;
+  raiseFloor(): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -255,6 +257,10 @@ export class ProgressLog {
     this.#writer.sizedText(JSON.stringify(replay));
   }
 
+  raiseFloor(): void {
+    this.#step(STEP.raiseFloor);
+  }
+
   /** Moves all steps into `entry`, with their length first, and empties the log. */
   takeInto(entry: ByteWriter): void {
     this.#closeRange();
@@ -404,6 +410,9 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.scheduleReplay:
         steps.scheduleReplay(JSON.parse(reader.sizedText()) as ReplaySchedule);
+        break;
+      case STEP.raiseFloor:
+        steps.raiseFloor();
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -177,7 +177,7 @@ export class ReferenceConsumer {
 
   /** Message `seq` has left the stream. */
   remove(seq: number): void {
-    if (this.jobs?.undefer(seq) === true) this.#raiseFloor();
+    if (this.jobs?.undefer(seq) === true) this.raiseFloor();
     else this.finish(seq);
   }
 
@@ -214,7 +214,7 @@ export class ReferenceConsumer {
     const lowest = this.#lowest;
     if (!this.pending.delete(seq)) return false;
     this.jobs?.attemptEnded(seq);
-    if (seq === lowest || this.jobs !== undefined) this.#raiseFloor();
+    if (seq === lowest || this.jobs !== undefined) this.raiseFloor();
     return true;
   }
 
@@ -252,7 +252,7 @@ export class ReferenceConsumer {
     return Math.min(...this.pending.keys());
   }
 
-  #raiseFloor(): void {
+  raiseFloor(): void {
     const firsts = Array.from(this.pending.values(), ({ first }) => first);
     const consumerSeq = Math.min(this.delivered.consumerSeq + 1, ...firsts) - 1;
     const streamSeq = Math.min(this.delivered.streamSeq + 1, this.#lowest, ...(this.jobs?.deferred ?? [])) - 1;

@@ -147,6 +147,9 @@ export class ReferenceConsumers {
       resend: (seq) => {
         consumer.resend(seq);
       },
+      raiseFloor: () => {
+        consumer.raiseFloor();
+      },
       couriers: ignored,
       redirect: ignored,
       scheduleReplay: ignored,
