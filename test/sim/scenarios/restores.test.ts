@@ -6,41 +6,15 @@ import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { objectsOf } from '../epilogue/server-objects.ts';
 import { privateOf } from '../probed.ts';
 import { contentOf, createStream, restart, scenario } from '../scenario.ts';
+import { allOf } from '../sick/ailments.ts';
+import type { Stage } from '../stage.ts';
 
 const TIMED = { nodes: 3, inspected: {}, isTestOnly: true };
+const REQUEST = { config: { name: 'COPY', num_replicas: 3 }, state: {} };
 
-scenario(
-  'a sender that waits for the end of its restore learns of an election at once',
-  { nodes: 3 },
-  async (stage) => {
-    const { world, operator } = stage;
-    await createStream(stage, 'KEPT', { num_replicas: 3 });
-    await operator.admin.request('KEPT', 'message');
-    const chunks: string[] = [];
-    operator.admin.subscribe('chunks', ({ payload }) => chunks.push(payload));
-    await api(operator.admin, 'STREAM.SNAPSHOT.KEPT', { deliver_subject: 'chunks' });
-    const leader = world.node('n1');
-    await api(operator.system, 'META.LEADER.STEPDOWN', { placement: { preferred: leader.name } });
-    await world.sleep(1000);
-
-    const sender = stage.client('sender', { node: leader });
-    const request = { config: { name: 'COPY', num_replicas: 3 }, state: {} };
-    const begun = await api<{ deliver_subject: string }>(sender, 'STREAM.RESTORE.COPY', request);
-    for (const chunk of chunks.slice(0, -1)) await sender.request(begun!.deliver_subject, chunk);
-    const mends = world.nodes.filter((node) => node !== leader).map(({ host }) => world.network.cut(leader.host, host));
-    const outcome = outcomeOf(await sender.request(begun!.deliver_subject, '', { timeoutMs: 3000 }));
-    assert.equal(outcome.kind === 'refused' && outcome.error?.err_code, 10008);
-    for (const mend of mends) mend();
-    await stage.eventually(
-      'the free name',
-      async () => (await tryApi(sender, 'STREAM.RESTORE.COPY', request)).kind === 'done',
-    );
-    assert.equal(await streamInfo(sender, 'COPY'), undefined);
-  },
-);
-
-scenario('a restore that an election ends stops waiting for the leader of its stream', TIMED, async (stage) => {
-  const { world, operator, inspector } = stage;
+/** Backs up a stream, and begins to restore it as COPY at the meta leader. No chunk has been sent yet. */
+async function beginRestore(stage: Stage) {
+  const { world, operator } = stage;
   await createStream(stage, 'KEPT', { num_replicas: 3 });
   await operator.admin.request('KEPT', 'message');
   const chunks: string[] = [];
@@ -51,17 +25,42 @@ scenario('a restore that an election ends stops waiting for the leader of its st
   await world.sleep(1000);
 
   const sender = stage.client('sender', { node: leader });
-  const request = { config: { name: 'COPY', num_replicas: 3 }, state: {} };
-  const begun = await api<{ deliver_subject: string }>(sender, 'STREAM.RESTORE.COPY', request);
+  const begun = await api<{ deliver_subject: string }>(sender, 'STREAM.RESTORE.COPY', REQUEST);
+  const cutOffLeader = (): (() => void) =>
+    allOf(world.nodes.filter((node) => node !== leader).map(({ host }) => world.network.cut(leader.host, host)));
+  return { leader, sender, subject: begun!.deliver_subject, chunks, cutOffLeader };
+}
+
+scenario(
+  'a sender that waits for the end of its restore learns of an election at once',
+  { nodes: 3 },
+  async (stage) => {
+    const { sender, subject, chunks, cutOffLeader } = await beginRestore(stage);
+    for (const chunk of chunks.slice(0, -1)) await sender.request(subject, chunk);
+    const mend = cutOffLeader();
+    const outcome = outcomeOf(await sender.request(subject, '', { timeoutMs: 3000 }));
+    assert.equal(outcome.kind === 'refused' && outcome.error?.err_code, 10008);
+    mend();
+    await stage.eventually(
+      'the free name',
+      async () => (await tryApi(sender, 'STREAM.RESTORE.COPY', REQUEST)).kind === 'done',
+    );
+    assert.equal(await streamInfo(sender, 'COPY'), undefined);
+  },
+);
+
+scenario('a restore that an election ends stops waiting for the leader of its stream', TIMED, async (stage) => {
+  const { world, inspector } = stage;
+  const { leader, sender, subject, chunks, cutOffLeader } = await beginRestore(stage);
   const route = objectsOf(leader.server!)
     .keys()
     .find((object) => object instanceof LeaderRoute)!;
-  const mends = world.nodes.filter((node) => node !== leader).map(({ host }) => world.network.cut(leader.host, host));
-  for (const chunk of chunks) sender.publish(begun!.deliver_subject, chunk, { reply: sender.newInbox() });
+  const mend = cutOffLeader();
+  for (const chunk of chunks) sender.publish(subject, chunk, { reply: sender.newInbox() });
   await world.within(2000, 'the restore fails', () => leader.logged.has('stream.restore_failed'));
   const isDeleted = (): boolean => inspector.replicasOf('COPY').every(({ node }) => node === leader.name);
   await world.within(3000, 'the other nodes delete the stream', isDeleted);
-  for (const mend of mends) mend();
+  mend();
   await stage.healthy();
   await world.sleep(2000);
   assert.equal(privateOf(route, '#waitingTasks'), 0);
