@@ -6,14 +6,14 @@ import type { NodeId } from '../base/brand.ts';
 import { UnavailableError } from '../base/errors.ts';
 import { LEADER_WAIT_MS } from '../base/time-limits.ts';
 import type { Answer, CallName, ClusterNode, Question } from '../cluster/index.ts';
-import type { GroupId } from '../raft/index.ts';
 import { LeaderTask, type Lane, type LeaderRoute, type TaskResult } from './leader-route.ts';
 
 /** The memory that a waiting call needs in addition to its bytes. */
 const OVERHEAD_BYTES = 2 * 1024;
 
 export interface LeaderQuestion<C extends CallName> {
-  readonly group: GroupId;
+  /** Leads to the node that answers: see `LeaderRoute.openLane`. Closing it ends the wait. */
+  readonly lane: Lane;
   readonly call: C;
   /** A function gets the time limit of each attempt. */
   readonly question: Question<C> | ((timeoutMs: number) => Question<C>);
@@ -25,10 +25,6 @@ export interface LeaderQuestion<C extends CallName> {
   readonly maxWaitMs?: number;
   /** How long another node has for its answer. Default: what is left of `maxWaitMs`. */
   readonly timeoutMs?: number;
-  /** For a call that other nodes than the leader can answer: see `LeaderRoute.openLane`. */
-  readonly findNode?: () => NodeId | undefined;
-  /** The caller's own lane to the group, which it closes to end the wait. Default: a new one. */
-  readonly lane?: Lane;
   /** Runs around each attempt, for example to wait for memory first. */
   readonly around?: (node: NodeId, attempt: () => Promise<Answer<C>>) => Promise<Answer<C>>;
 }
@@ -41,14 +37,13 @@ export function askLeader<C extends CallName>(
   { cluster, route }: { readonly cluster: Pick<ClusterNode, 'calls'>; readonly route: LeaderRoute },
   settings: LeaderQuestion<C>,
 ): Promise<Answer<C> | undefined> {
-  const { call, question, around, maxWaitMs = LEADER_WAIT_MS } = settings;
+  const { lane, call, question, around, maxWaitMs = LEADER_WAIT_MS } = settings;
   const deadlineMs = route.nowMs() + maxWaitMs;
   const attempt = (node: NodeId): Promise<Answer<C>> => {
     const timeoutMs = settings.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
     return cluster.calls.call(node, call, typeof question === 'function' ? question(timeoutMs) : question, timeoutMs);
   };
   const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
-  const lane = settings.lane ?? route.openLane(settings.group, settings.findNode);
   return new Promise((resolve, reject) => {
     lane.send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
   });

@@ -104,7 +104,7 @@ export class DeadLetterRoute {
     const bytes = batch.letters.reduce((sum, { message }) => sum + message.length, 0);
     this.#bytesInFlight += bytes;
     const answer = await askLeader(this.#options, {
-      group,
+      lane: this.#options.route.openLane(group),
       call: 'storeDeadLetters',
       question: { group, ...batch },
       bytes,

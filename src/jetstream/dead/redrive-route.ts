@@ -49,8 +49,8 @@ export class RedriveRoute {
     const ask = <S extends Step>(stream: string, call: S, question: Omit<Question<S>, 'group'>, bytes = 0) => {
       const group = this.#options.cluster.catalogue.stream(account, stream)?.group;
       if (group === undefined) return Promise.resolve(undefined);
-      const settings = { bytes, mayRepeat: true, timeoutMs: ABANDONED_MS };
-      return askLeader(this.#options, { group, call, question: { ...question, group } as Question<S>, ...settings });
+      const settings = { lane: this.#options.route.openLane(group), bytes, mayRepeat: true, timeoutMs: ABANDONED_MS };
+      return askLeader(this.#options, { call, question: { ...question, group } as Question<S>, ...settings });
     };
     return {
       prefixOf: (stream, consumer) => ask(stream, 'deadLetterPrefix', { consumer }),
