@@ -12,7 +12,7 @@ import { LeaderTask, type Lane, type LeaderRoute, type TaskResult } from './lead
 const OVERHEAD_BYTES = 2 * 1024;
 
 export interface LeaderQuestion<C extends CallName> {
-  /** Leads to the node that answers: see `LeaderRoute.openLane`. Closing it ends the wait. */
+  /** The lane to the node that answers: see `LeaderRoute.openLane`. Closing it ends the wait. */
   readonly lane: Lane;
   readonly call: C;
   /** A function gets the time limit of each attempt. */

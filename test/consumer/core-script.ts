@@ -432,7 +432,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     redirect: (seq) => steps.push(`redirect ${seq}`),
     scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
     takeBack: (_, seq) => steps.push(`take back what follows ${seq}`),
-    raiseFloor: () => steps.push('raise the floor'),
+    raiseFloor: (_, seq) => steps.push(`raise the floor to ${seq}`),
     finish: range('finish'),
     finishThrough: (_, seq) => steps.push(`finish through ${seq}`),
     exhaust: (seq) => steps.push(`exhaust ${seq}`),

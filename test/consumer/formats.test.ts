@@ -149,7 +149,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
   log.finishThrough(77, 600);
   log.wait('inbox');
   log.unwait('inbox');
-  log.raiseFloor();
+  log.raiseFloor(78, 602);
   log.exhaust(3);
   const writer = new ByteWriter();
   log.takeInto(writer);
@@ -199,7 +199,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     ['finishThrough', 77, 600],
     ['wait', 'inbox'],
     ['unwait', 'inbox'],
-    ['raiseFloor'],
+    ['raiseFloor', 78, 602],
     ['exhaust', 3],
   ]);
 });

@@ -73,8 +73,8 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     takeBack: (consumerSeq, seq) => {
       state.takeBack(consumerSeq, seq);
     },
-    raiseFloor: () => {
-      state.raiseFloor();
+    raiseFloor: (consumerSeq, seq) => {
+      state.raiseFloorTo(consumerSeq, seq);
     },
     scheduleReplay: (replay) => {
       state.replay = replay;

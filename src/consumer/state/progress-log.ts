@@ -84,7 +84,8 @@ export interface ProgressSteps {
   redirect(seq: number): void;
   takeBack(consumerSeq: number, seq: number): void;
   scheduleReplay(replay: ReplaySchedule): void;
-  raiseFloor(): void;
+  /** Carries the leader's ack floor, if the earlier steps have left the replicas with a lower one. */
+  raiseFloor(consumerSeq: number, seq: number): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -257,8 +258,10 @@ export class ProgressLog {
     this.#writer.sizedText(JSON.stringify(replay));
   }
 
-  raiseFloor(): void {
+  raiseFloor(consumerSeq: number, seq: number): void {
     this.#step(STEP.raiseFloor);
+    this.#writer.varint(consumerSeq);
+    this.#seq(seq);
   }
 
   /** Moves all steps into `entry`, with their length first, and empties the log. */
@@ -412,7 +415,7 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         steps.scheduleReplay(JSON.parse(reader.sizedText()) as ReplaySchedule);
         break;
       case STEP.raiseFloor:
-        steps.raiseFloor();
+        steps.raiseFloor(reader.varint(), (lastSeq += reader.signed()));
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

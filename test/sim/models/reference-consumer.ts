@@ -177,7 +177,7 @@ export class ReferenceConsumer {
 
   /** Message `seq` has left the stream. */
   remove(seq: number): void {
-    if (this.jobs?.undefer(seq) === true) this.raiseFloor();
+    if (this.jobs?.undefer(seq) === true) this.#raiseFloor();
     else this.finish(seq);
   }
 
@@ -214,7 +214,7 @@ export class ReferenceConsumer {
     const lowest = this.#lowest;
     if (!this.pending.delete(seq)) return false;
     this.jobs?.attemptEnded(seq);
-    if (seq === lowest || this.jobs !== undefined) this.raiseFloor();
+    if (seq === lowest || this.jobs !== undefined) this.#raiseFloor();
     return true;
   }
 
@@ -248,14 +248,26 @@ export class ReferenceConsumer {
     this.floor.streamSeq = Math.max(this.floor.streamSeq, first - 1);
   }
 
+  /** The leader names its own floor, which must lie below every message that is not done. */
+  raiseFloorTo({ consumerSeq, streamSeq }: Place): void {
+    const highest = this.#highestFloor;
+    if (consumerSeq > highest.consumerSeq || streamSeq > highest.streamSeq)
+      this.#complain(`the ack floor is raised to ${streamSeq}, beyond a message that is not done`);
+    this.#raiseFloor({ consumerSeq, streamSeq });
+  }
+
   get #lowest(): number {
     return Math.min(...this.pending.keys());
   }
 
-  raiseFloor(): void {
+  get #highestFloor(): Place {
     const firsts = Array.from(this.pending.values(), ({ first }) => first);
     const consumerSeq = Math.min(this.delivered.consumerSeq + 1, ...firsts) - 1;
     const streamSeq = Math.min(this.delivered.streamSeq + 1, this.#lowest, ...(this.jobs?.deferred ?? [])) - 1;
+    return { consumerSeq, streamSeq };
+  }
+
+  #raiseFloor({ consumerSeq, streamSeq } = this.#highestFloor): void {
     this.floor.consumerSeq = Math.max(this.floor.consumerSeq, consumerSeq);
     this.floor.streamSeq = Math.max(this.floor.streamSeq, streamSeq);
   }

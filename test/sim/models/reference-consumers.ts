@@ -147,8 +147,8 @@ export class ReferenceConsumers {
       resend: (seq) => {
         consumer.resend(seq);
       },
-      raiseFloor: () => {
-        consumer.raiseFloor();
+      raiseFloor: (consumerSeq, streamSeq) => {
+        consumer.raiseFloorTo({ consumerSeq, streamSeq });
       },
       couriers: ignored,
       redirect: ignored,

@@ -1,33 +1,36 @@
-/** Tests the ack floor of a consumer whose open deliveries are removed before they are recorded. */
+/** Tests the ack floor of a consumer whose messages are removed before their deliveries and acks are recorded. */
 import assert from 'node:assert/strict';
 import { ackConfirmed, api, type ConsumerInfo, fetch } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 
 const REMOVALS = [
   ['a purge', 'STREAM.PURGE.S', { seq: 2 }],
-  ['a purge with a filter', 'STREAM.PURGE.S', { filter: 'S.*', seq: 2 }],
+  ['a filtered purge', 'STREAM.PURGE.S', { filter: 'S.*', seq: 2 }],
   ['a deletion', 'STREAM.MSG.DELETE.S', { seq: 1, no_erase: true }],
 ] as const;
 
 for (const [removal, call, request] of REMOVALS) {
-  scenario(`a new leader keeps the ack floor that ${removal} has raised`, { nodes: 3 }, async (stage) => {
-    const { world } = stage;
-    const { admin } = stage.operator;
-    await createStream(stage, 'S', { subjects: ['S.*'], num_replicas: 3 });
-    for (const subject of ['S.job', 'S.other', 'S.job']) await admin.request(subject, 'x');
-    await stage.addConsumer('S.W', { ack_policy: 'explicit', filter_subject: 'S.job' });
-    const position = async (): Promise<[floor: number, open: number]> => {
-      const info = await stage.eventually('the info', () => api<ConsumerInfo>(admin, 'CONSUMER.INFO.S.W'));
-      return [info.ack_floor.stream_seq, info.num_ack_pending];
-    };
-    const [, open] = await fetch(world, admin, { consumer: 'S.W', batch: 2, expiresMs: 1000 });
-    await api(admin, call, request);
-    assert.deepEqual(await position(), [2, 1]);
+  for (const job of ['an open', 'an acked']) {
+    scenario(`a new leader keeps the ack floor after ${removal} of ${job} job`, { nodes: 3 }, async (stage) => {
+      const { world } = stage;
+      const { admin } = stage.operator;
+      await createStream(stage, 'S', { subjects: ['S.*'], num_replicas: 3 });
+      for (const subject of ['S.job', 'S.other', 'S.job']) await admin.request(subject, 'x');
+      await stage.addConsumer('S.W', { ack_policy: 'explicit', filter_subject: 'S.job' });
+      const position = async (): Promise<[floor: number, open: number]> => {
+        const info = await stage.eventually('the info', () => api<ConsumerInfo>(admin, 'CONSUMER.INFO.S.W'));
+        return [info.ack_floor.stream_seq, info.num_ack_pending];
+      };
+      const [first, open] = await fetch(world, admin, { consumer: 'S.W', batch: 2, expiresMs: 1000 });
+      if (job === 'an acked') admin.publish(first!.reply!, '+ACK');
+      await api(admin, call, request);
+      assert.deepEqual(await position(), [2, 1]);
 
-    await api(admin, 'STREAM.LEADER.STEPDOWN.S');
-    await world.sleep(500);
-    assert.deepEqual(await position(), [2, 1]);
-    assert.ok(await ackConfirmed(admin, open!));
-    assert.deepEqual(await position(), [3, 0]);
-  });
+      await api(admin, 'STREAM.LEADER.STEPDOWN.S');
+      await world.sleep(500);
+      assert.deepEqual(await position(), [2, 1]);
+      assert.ok(await ackConfirmed(admin, open!));
+      assert.deepEqual(await position(), [3, 0]);
+    });
+  }
 }
