@@ -251,8 +251,10 @@ export class ReferenceConsumer {
   /** The leader names its own floor, which must lie below every message that is not done. */
   raiseFloorTo({ consumerSeq, streamSeq }: Place): void {
     const highest = this.#highestFloor;
-    if (consumerSeq > highest.consumerSeq || streamSeq > highest.streamSeq)
-      this.#complain(`the ack floor is raised to ${streamSeq}, beyond a message that is not done`);
+    // With `ack_policy: all`, the ack of a redelivery lifts the floor above the first deliveries of later messages.
+    const highestDelivery = (this.config.ackPolicy === 'explicit' ? highest : this.delivered).consumerSeq;
+    if (consumerSeq > highestDelivery || streamSeq > highest.streamSeq)
+      this.#complain(`the ack floor is raised too far, to delivery ${consumerSeq} and message ${streamSeq}`);
     this.#raiseFloor({ consumerSeq, streamSeq });
   }
 
