@@ -98,6 +98,36 @@ test("one member of a queue group receives a message, in the publisher's cluster
     assert.equal(sum(), 100);
   }));
 
+test('a message whose queue members have left two nodes reaches one beyond a link, and may repeat for others there', async () => {
+  const hubs = new TestCluster('hubs');
+  const [first, second] = [startLinked('h1', HUB, hubs), startLinked('h2', HUB, hubs)];
+  const spoke = startLinked('spoke', leafOf('h1'));
+  try {
+    await linked(spoke);
+    const [near, other, far] = await Promise.all([client(first), client(second), client(spoke)]);
+    await far.roundTrip('SUB q 1\r\nSUB q G 2\r\n');
+    for (const member of [near, other]) await member.roundTrip('SUB q G 1\r\n');
+    const groupAt = ({ frontEnd }: LinkedServer) =>
+      frontEnd.router.account('$G').match(Buffer.from('q'), 0, 1).queues[0];
+    await until('the members nearby', () => [first, second].every((hub) => groupAt(hub)?.membersOnNodes === 1));
+    await until('the member beyond the link', () => groupAt(first)?.beyondLinks.length === 1);
+    hubs.hold();
+    await other.roundTrip('UNSUB 1\r\n');
+    await near.roundTrip('PUB q 1\r\n!\r\n'.repeat(20));
+    // The messages that the other node passes back are still on their way.
+    await near.roundTrip('UNSUB 1\r\n');
+    const passedOn = 20 - count(near, 'MSG q');
+    assert.ok(passedOn > 0);
+    hubs.release();
+    await until('the group has all', () => count(far, 'MSG q 2') === passedOn);
+    await far.roundTrip();
+    // A link can't carry a message for a queue group alone: see docs/internals/narrow-windows.md.
+    assert.equal(count(far, 'MSG q 1'), 20 + passedOn);
+  } finally {
+    await Promise.all([first, second, spoke].map((server) => server.stop()));
+  }
+});
+
 test('if several nodes are linked to a hub, one announces the interest of all, and another one takes over when its link ends', async () => {
   const spokes = new TestCluster('spokes');
   const service = { handle: () => true };
