@@ -29,7 +29,7 @@ for (const [removal, call, request] of REMOVALS) {
     scenario(`a new leader keeps the ack floor after ${removal} of ${job} job`, { nodes: 3 }, async (stage) => {
       const { admin } = stage.operator;
       const [first, open] = await deliverAroundGap(stage);
-      if (job === 'an acked') admin.publish(first!.reply!, '+ACK');
+      if (job === 'an acked') admin.publish(first!.reply, '+ACK');
       await api(admin, call, request);
       assert.deepEqual(await position(stage), [2, 1]);
 
