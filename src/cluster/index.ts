@@ -11,7 +11,7 @@
  *     links.ts                        how frames reach another node. transport/ carries them, and wire/ encodes them.
  *     known-nodes.ts                  finds the other nodes.
  *     call-table.ts                   what one node can ask another.
- *     meta/meta-entry.ts              opens or joins the meta group, or forms it with meta/formation.ts.
+ *     meta/meta-joiner.ts             opens or joins the meta group, or forms it with meta/formation.ts.
  *     catalogue/catalogue-state.ts    the catalogue. catalogue-writer.ts changes it, and placement.ts chooses nodes.
  *     held-groups.ts                  opens and deletes this node's replicas; reconfigurator.ts moves a group.
  *     leader-table.ts, interest.ts    tell the other nodes which groups this one leads, and what it subscribes to.

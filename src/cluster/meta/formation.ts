@@ -15,7 +15,7 @@
  * Proposer: the connected node with the smallest name, so that ballots rarely compete; any node that has
  * had no request for a while, in case the first one can't. A node without routes doesn't know N: it accepts values, but never proposes one. A node
  * that has a meta group, or is connected to a node that has one, no longer takes part: it joins that group
- * (meta-entry.ts).
+ * (meta-joiner.ts).
  */
 import type { NodeId } from '../../base/brand.ts';
 import { errorText } from '../../base/text/error-text.ts';

@@ -8,7 +8,7 @@ import type { Runtime, Timer } from '../../base/runtime.ts';
 import { LEADERLESS_MS } from '../../base/time-limits.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
 import { isMistake } from '../link-failures.ts';
-import type { MetaEntry } from '../meta/meta-entry.ts';
+import type { MetaJoiner } from '../meta/meta-joiner.ts';
 import { FIRST_ELECTION_MS, RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
 import { isTooOld } from '../wire/versions.ts';
 import { adviceFor, COMMAND, isBeingFounded, KEEPS_READING } from './advice.ts';
@@ -22,7 +22,7 @@ const MAX_OBSTACLES = 8;
 
 export interface RescueWatchOptions {
   readonly host: RaftHost;
-  readonly entry: MetaEntry;
+  readonly joiner: MetaJoiner;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** See `PeerOptions.hasOperator`. */
@@ -85,7 +85,7 @@ export class RescueWatch {
   }
 
   #plainAdvice(group: GroupId): string | undefined {
-    const missing = group === META_GROUP ? this.#options.entry.awaitedFounders() : undefined;
+    const missing = group === META_GROUP ? this.#options.joiner.awaitedFounders() : undefined;
     if (missing?.length === 0) return undefined;
     const advice = missing
       ? `a new cluster needs all its nodes, and waits for ${missing.join(', ')}`
@@ -103,11 +103,11 @@ export class RescueWatch {
   }
 
   #tick(): void {
-    const { host, entry, runtime, tick } = this.#options;
+    const { host, joiner, runtime, tick } = this.#options;
     tick();
     const nowMs = runtime.monotonicMs();
     const groups = [...host.leaderlessGroups(), ...(host.group(META_GROUP) === undefined ? [META_GROUP] : [])];
-    if (entry.awaitedFounders() !== undefined) this.#awaitedFoundersMs = nowMs;
+    if (joiner.awaitedFounders() !== undefined) this.#awaitedFoundersMs = nowMs;
     const before = this.#leaderless;
     this.#leaderless = new Map(groups.map((group) => [group, before.get(group) ?? nowMs]));
     const isOverdue = (sinceMs: number): boolean => nowMs - sinceMs >= LEADERLESS_MS;
@@ -117,7 +117,7 @@ export class RescueWatch {
     if (areElecting) this.#nextSurveyMs = nowMs + RESCUE_WATCH_MS / 2;
     if (overdue.length === 0) this.#obstacle = undefined;
     if (overdue.length === 0) this.#conclude(new Map(), false);
-    else if (entry.awaitedFounders() !== undefined) this.#log('cluster.waitsForNodes', this.advice(META_GROUP));
+    else if (joiner.awaitedFounders() !== undefined) this.#log('cluster.waitsForNodes', this.advice(META_GROUP));
     else if (!this.#isLooking && nowMs >= this.#nextSurveyMs) void this.#look();
   }
 

@@ -7,7 +7,7 @@ import { reportIfBug } from '../../base/caught-bugs.ts';
 import { isFailedRead } from '../../base/errors.ts';
 import type { GroupId, LogEnd, RaftHost, Standing } from '../../raft/index.ts';
 import { type CatalogueState, holdersOf } from '../catalogue/catalogue-state.ts';
-import type { MetaEntry } from '../meta/meta-entry.ts';
+import type { MetaJoiner } from '../meta/meta-joiner.ts';
 import type { CatalogueSurvey, GroupEnd, LogMatch, NodeSurvey } from './step-messages.ts';
 
 export interface Survey extends NodeSurvey {
@@ -29,7 +29,7 @@ export class Surveyor {
     this.#host = host;
   }
 
-  async survey(entry: MetaEntry, asked: { leadsMeta: boolean; readsClosed: boolean }): Promise<NodeSurvey> {
+  async survey(joiner: MetaJoiner, asked: { leadsMeta: boolean; readsClosed: boolean }): Promise<NodeSurvey> {
     const host = this.#host;
     if (asked.readsClosed) await Promise.all(Array.from(host.groups(), ({ id }) => host.care(id)!.readAgain()));
     const stored: Record<GroupId, Standing> = {};
@@ -42,7 +42,7 @@ export class Surveyor {
     const open = Object.fromEntries(Array.from(host.groups(), ({ id }) => [id, host.care(id)!.standing()]));
     const named = [...groupsOf(open), ...groupsOf(closed)].map((group) => [group, host.nameOf(group)] as const);
     const names = Object.fromEntries(named.filter(([, name]) => name !== undefined));
-    const { isMember, identity, firstGroup } = entry;
+    const { isMember, identity, firstGroup } = joiner;
     const facts = { isMember, wasRescued: identity.hasChanged, expectsLoss: host.expectsLoss, firstGroup };
     return { ...facts, leadsMeta: asked.leadsMeta, open, closed, stored, names };
   }

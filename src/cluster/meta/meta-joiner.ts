@@ -27,7 +27,7 @@ import { UNNAMED_NODE } from '../types.ts';
 const META_ID_CHARS = 16;
 const ALL_GROUPS = 0xffff_ffff;
 
-export interface MetaEntryOptions {
+export interface MetaJoinerOptions {
   readonly knownNodes: KnownNodes;
   readonly meta: MetaMember;
   readonly keeper: MetaKeeper;
@@ -44,10 +44,10 @@ export interface MetaEntryOptions {
   readonly left: () => void;
 }
 
-export class MetaEntry {
+export class MetaJoiner {
   /** Undefined unless this node was a single server without a name. */
   renaming: Renaming | undefined;
-  readonly #options: MetaEntryOptions;
+  readonly #options: MetaJoinerOptions;
   readonly #startedMs: number;
   #keeper: StateKeeper | undefined;
   #identity: StoredIdentity | undefined;
@@ -63,7 +63,7 @@ export class MetaEntry {
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(options: MetaEntryOptions) {
+  constructor(options: MetaJoinerOptions) {
     this.#options = options;
     this.#startedMs = options.runtime.monotonicMs();
     options.calls.serve('join', (_question, from) => options.keeper.join(from));
