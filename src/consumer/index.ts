@@ -28,7 +28,7 @@ export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
 export { RedriveIntake } from './dead/redrive-intake.ts';
 export { ackKind, nextRequest, repeatedNak, termDetail } from './acks/ack-payload.ts';
 export { AckMarks } from './acks/ack-marks.ts';
-export { ACK_PREFIX, isForeignAck, isMark, loweredMark, markPosition, raisedMark } from './acks/foreign-mark.ts';
+export { ACK_PREFIX, isForeignAck, isHopTag, loweredHopTag, hopTagPosition, raisedHopTag } from './acks/hop-tag.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
 export { parsePullRequest } from './pull/pull-request.ts';
 export { essentialHeaders } from './pull/pull-admission.ts';

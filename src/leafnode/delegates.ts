@@ -75,7 +75,7 @@ export class Delegates implements InterestWatcher {
     let hub = this.#hubs.get(cluster);
     if (hub === undefined) {
       const hash = shortHash(cluster);
-      hub = { hash, links: 0, unlink: this.#mark(LINKED + hash), withdraw: undefined, cease: undefined };
+      hub = { hash, links: 0, unlink: this.#announce(LINKED + hash), withdraw: undefined, cease: undefined };
       this.#hubs.set(cluster, hub);
     }
     hub.links++;
@@ -114,7 +114,7 @@ export class Delegates implements InterestWatcher {
       this.#becomeDelegate(hub);
       return;
     }
-    hub.withdraw = this.#mark(CLAIMS + hub.hash);
+    hub.withdraw = this.#announce(CLAIMS + hub.hash);
     void this.#decide(hub, cluster);
   }
 
@@ -131,7 +131,7 @@ export class Delegates implements InterestWatcher {
   }
 
   #becomeDelegate(hub: Hub): void {
-    hub.cease = this.#mark(ELECTED + hub.hash);
+    hub.cease = this.#announce(ELECTED + hub.hash);
     this.#changed();
   }
 
@@ -153,7 +153,7 @@ export class Delegates implements InterestWatcher {
     return Array.from(this.#options.account.exact(prefix + hash)?.nodes ?? [], ({ node }) => node);
   }
 
-  #mark(subject: string): () => void {
+  #announce(subject: string): () => void {
     const { router, account } = this.#options;
     return router.subscribe(account.name, subject, () => undefined);
   }

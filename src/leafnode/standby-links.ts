@@ -11,7 +11,7 @@ const DOUBLED = 'Another link leads to the same cluster';
 export interface StandbyLink {
   readonly settings: LinkSettings;
   /** The subjects for detecting loops that the other side has announced. */
-  readonly loopMarks: ReadonlySet<string>;
+  readonly loopSubjects: ReadonlySet<string>;
   /** Starts the exchange of interest, and with it that of messages. */
   carry(): void;
   readonly connection: { close(reason: string): void };
@@ -85,6 +85,6 @@ function keyOf({ account, far, isHub, isolated, outgoing, incoming, announced }:
 
 /** Separate clusters may have the same name. Their subjects for detecting loops then have nothing in common. */
 function compare(one: StandbyLink, other: StandbyLink): 'same' | 'apart' | 'unknown' {
-  if (one.loopMarks.size === 0 || other.loopMarks.size === 0) return 'unknown';
-  return [...one.loopMarks].some((mark) => other.loopMarks.has(mark)) ? 'same' : 'apart';
+  if (one.loopSubjects.size === 0 || other.loopSubjects.size === 0) return 'unknown';
+  return [...one.loopSubjects].some((subject) => other.loopSubjects.has(subject)) ? 'same' : 'apart';
 }

@@ -1,11 +1,11 @@
 /**
  * Keeps the acks for this side's streams off a leaf link, and lets those for other streams of the same names cross it.
- * It marks the deliveries that come from such a stream: see ../consumer/acks/foreign-mark.ts.
+ * It tags the deliveries that come from such a stream: see ../consumer/acks/hop-tag.ts.
  */
 import { unpooledCopy } from '../base/bytes/byte-writing.ts';
 import { startsWith } from '../base/bytes/starts-with.ts';
 import { AckNumbers } from '../base/delivery/ack-numbers.ts';
-import { ACK_PREFIX, isMark, loweredMark, markPosition, raisedMark } from '../consumer/index.ts';
+import { ACK_PREFIX, isHopTag, loweredHopTag, hopTagPosition, raisedHopTag } from '../consumer/index.ts';
 import type { Message } from '../protocol/index.ts';
 import type { FarServer } from './far-server.ts';
 import type { OwnServices } from './own-services.ts';
@@ -21,7 +21,7 @@ const MAX_START_TIME_BYTES = 64;
 
 const numbers = new AckNumbers();
 
-export class NamesakeAcks {
+export class SameNameAcks {
   readonly #services: OwnServices;
   readonly #farReadsMarks: boolean;
   /** The last subject up to the dot after its stream's name, and that name. */
@@ -34,15 +34,15 @@ export class NamesakeAcks {
   }
 
   /** Call it for each delivery that came over the link. It changes the reply subject in place. */
-  mark({ replyBuffer, replyStart, replyEnd }: Message): void {
-    const at = this.#markIn(replyBuffer, replyStart, replyEnd);
-    if (at >= 0) replyBuffer[at] = raisedMark(replyBuffer[at]!);
+  tag({ replyBuffer, replyStart, replyEnd }: Message): void {
+    const at = this.#tagIn(replyBuffer, replyStart, replyEnd);
+    if (at >= 0) replyBuffer[at] = raisedHopTag(replyBuffer[at]!);
   }
 
   /** True if the message is an ack for a stream of this side. */
   isOwn({ addressBuffer, addressStart, addressEnd }: Message): boolean {
-    const at = this.#markIn(addressBuffer, addressStart, addressEnd);
-    if (at < 0 || isMark(addressBuffer[at]!)) return false;
+    const at = this.#tagIn(addressBuffer, addressStart, addressEnd);
+    if (at < 0 || isHopTag(addressBuffer[at]!)) return false;
     if (!this.#farReadsMarks || !numbers.readSubject(addressBuffer, addressStart, addressEnd)) return true;
     // A worker that has moved here from the site of a copy has deliveries that this side has never seen.
     return (
@@ -50,23 +50,23 @@ export class NamesakeAcks {
     );
   }
 
-  /** Takes this side's mark from an ack that may leave. Pass the result to `restore`: other receivers share the bytes. */
-  unmark({ addressBuffer, addressStart, addressEnd }: Message): number {
-    const at = this.#markIn(addressBuffer, addressStart, addressEnd);
-    if (at < 0 || !isMark(addressBuffer[at]!)) return -1;
-    addressBuffer[at] = loweredMark(addressBuffer[at]!);
+  /** Takes this side's tag from an ack that may leave. Pass the result to `restore`: other receivers share the bytes. */
+  untag({ addressBuffer, addressStart, addressEnd }: Message): number {
+    const at = this.#tagIn(addressBuffer, addressStart, addressEnd);
+    if (at < 0 || !isHopTag(addressBuffer[at]!)) return -1;
+    addressBuffer[at] = loweredHopTag(addressBuffer[at]!);
     return at;
   }
 
   restore({ addressBuffer }: Message, at: number): void {
-    if (at >= 0) addressBuffer[at] = raisedMark(addressBuffer[at]!);
+    if (at >= 0) addressBuffer[at] = raisedHopTag(addressBuffer[at]!);
   }
 
   /**
-   * Takes the mark from the start time in a call that leaves, in place. A client that starts at the time of a delivery
+   * Takes the tag from the start time in a call that leaves, in place. A client that starts at the time of a delivery
    * would otherwise skip the messages of that microsecond.
    */
-  unmarkStartTime(message: Message): void {
+  untagStartTime(message: Message): void {
     const { addressBuffer, addressStart, addressEnd, replyStart, replyEnd, routedByOther } = message;
     if (replyEnd === replyStart || routedByOther || !startsWith(addressBuffer, addressStart, addressEnd, CALL_PREFIX))
       return;
@@ -76,12 +76,12 @@ export class NamesakeAcks {
     const stream = CALL_WITH_START.exec(addressBuffer.toString('utf8', addressStart, addressEnd))?.[1];
     const before = BEFORE_LAST_DIGIT.exec(body.toString('latin1', from, from + MAX_START_TIME_BYTES))?.[0];
     if (stream === undefined || before === undefined || !this.#services.hasStream(stream)) return;
-    if (isMark(body[from + before.length]!)) body[from + before.length] = ZERO;
+    if (isHopTag(body[from + before.length]!)) body[from + before.length] = ZERO;
   }
 
-  /** Like `markPosition`, but -1 unless this side has a stream with the name in the subject. */
-  #markIn(subject: Buffer, start: number, end: number): number {
-    const at = markPosition(subject, start, end);
+  /** Like `hopTagPosition`, but -1 unless this side has a stream with the name in the subject. */
+  #tagIn(subject: Buffer, start: number, end: number): number {
+    const at = hopTagPosition(subject, start, end);
     if (at < 0) return -1;
     if (this.#prefix === undefined || !startsWith(subject, start, end, this.#prefix)) {
       const nameEnd = subject.indexOf(DOT, start + ACK_PREFIX.length);

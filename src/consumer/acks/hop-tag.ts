@@ -3,9 +3,9 @@
  * of ack subjects names no domain, and the zeros of ack-marks.ts won't do: two originals have none, and other servers
  * neither write nor read them. So a link must know which acks may cross it.
  *
- * Our own times are whole microseconds. The mark is an odd last digit of the nanoseconds, which keeps the length of the
- * subject and every permission for it. Each domain on a delivery's way that has such a stream raises the digit to the
- * next odd one, and lowers it when the ack returns, so the ack is unmarked only in the domain that delivered.
+ * Our own times are whole microseconds. The hop tag is an odd last digit of the nanoseconds, which keeps the length of
+ * the subject and every permission for it. Each domain on a delivery's way that has such a stream raises the digit to
+ * the next odd one, and lowers it when the ack returns, so the ack is untagged only in the domain that delivered.
  */
 import { startsWith } from '../../base/bytes/starts-with.ts';
 
@@ -13,15 +13,15 @@ export const ACK_PREFIX = Buffer.from('$JS.ACK.');
 const DOT = 0x2e;
 const ZERO = 0x30;
 const NINE = 0x39;
-/** The digit 3. Clients add one nanosecond to a time to start after its message, so 1 is no mark. */
-const FIRST_MARK = 0x33;
-/** Digits of the nanoseconds since 1970. A shorter time is made up, and has no mark. */
+/** The digit 3. Clients add one nanosecond to a time to start after its message, so 1 is no tag. */
+const FIRST_TAG = 0x33;
+/** Digits of the nanoseconds since 1970. A shorter time is made up, and has no tag. */
 const TIME_DIGITS = 19;
 /** Stream, consumer, attempts and two sequences. */
 const TOKENS_BEFORE_TIME = 5;
 
-/** Returns the position of the digit that holds the mark; -1 unless the subject is an ack's in the short layout. */
-export function markPosition(subject: Buffer, start: number, end: number): number {
+/** Returns the position of the digit that holds the hop tag; -1 unless the subject is an ack's in the short layout. */
+export function hopTagPosition(subject: Buffer, start: number, end: number): number {
   if (!startsWith(subject, start, end, ACK_PREFIX)) return -1;
   const last = endOfTime(subject, start, end) - 1;
   let at = start + ACK_PREFIX.length;
@@ -32,21 +32,21 @@ export function markPosition(subject: Buffer, start: number, end: number): numbe
 }
 
 export function isForeignAck(subject: Buffer, start: number, end: number): boolean {
-  return isMark(subject[endOfTime(subject, start, end) - 1]!) && markPosition(subject, start, end) >= 0;
+  return isHopTag(subject[endOfTime(subject, start, end) - 1]!) && hopTagPosition(subject, start, end) >= 0;
 }
 
 /** `digit` is a byte of text, here and below. */
-export function isMark(digit: number): boolean {
-  return digit >= FIRST_MARK && (digit & 1) === 1;
+export function isHopTag(digit: number): boolean {
+  return digit >= FIRST_TAG && (digit & 1) === 1;
 }
 
 /** The times of the reference server end in any digit, which may not be restored. That server ignores them in acks. */
-export function raisedMark(digit: number): number {
-  return Math.min(NINE, Math.max(FIRST_MARK, (digit + 1) | 1));
+export function raisedHopTag(digit: number): number {
+  return Math.min(NINE, Math.max(FIRST_TAG, (digit + 1) | 1));
 }
 
-export function loweredMark(digit: number): number {
-  return digit > FIRST_MARK ? digit - 2 : ZERO;
+export function loweredHopTag(digit: number): number {
+  return digit > FIRST_TAG ? digit - 2 : ZERO;
 }
 
 function endOfTime(subject: Buffer, start: number, end: number): number {

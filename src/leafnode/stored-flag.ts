@@ -2,15 +2,15 @@
  * Keeps a message from being stored twice when two JetStreams are configured as if they were one: they have the same
  * domain, or none, and a leaf link joins their system accounts. The reference server would extend the hub's JetStream
  * to the spoke. Here each side has its own, and both may have a stream for the same subject. So a message that a stream
- * captures on one side crosses the link with a mark, and no stream on the other side stores it again.
+ * captures on one side crosses the link with a flag, and no stream on the other side stores it again.
  *
- * The mark is the name of a queue group, which servers that don't know it ignore.
+ * The flag is the name of a queue group, which servers that don't know it ignore.
  */
 import type { Message } from '../protocol/index.ts';
 import type { AccountSubjects } from '../router/index.ts';
 
-export const STORED_MARK = '$MILLRACE.STORED';
-const MARK_BYTES = Buffer.from(STORED_MARK);
+export const STORED_FLAG = '$MILLRACE.STORED';
+const FLAG_BYTES = Buffer.from(STORED_FLAG);
 
 export const EXTENSION_WARNING =
   "The hub's JetStream is not extended to a leaf node: each side has its own streams, and a message that one side " +
@@ -26,6 +26,6 @@ export function isCaptured(account: AccountSubjects, { addressBuffer, addressSta
   return false;
 }
 
-export function withStoredMark(groups: readonly Buffer[]): readonly Buffer[] {
-  return [...groups, MARK_BYTES];
+export function withStoredFlag(groups: readonly Buffer[]): readonly Buffer[] {
+  return [...groups, FLAG_BYTES];
 }
