@@ -11,7 +11,7 @@ const IDENTITY = 'Nats-Stream-Identity';
 const MIRROR_END = 'Millrace-Mirror-End';
 /** In the request of a source that was restored without a lineage: when it last copied, in microseconds. */
 const COPIED_AT = 'Millrace-Copied-At';
-/** In a source's request: `<position> <sequence of its mark> <time of that, in microseconds>`. */
+/** In a source's request: `<position> <sequence of its checkpoint> <time of that, in microseconds>`. */
 const SOURCE_END = 'Millrace-Source-End';
 /** In a request: `<first>-<last>` for each gap that the copy has passed over. */
 const GAPS = 'Millrace-Gaps';
@@ -32,7 +32,7 @@ export interface Copied {
   readonly end?: CopyEnd | undefined;
   /** Only for a source. See `copiedBeforeBackupUs`. */
   readonly beforeBackupUs?: number | undefined;
-  /** Only for a source that has a mark. */
+  /** Only for a source that has a checkpoint. */
   readonly sourceEnd?: CopyEnd | undefined;
   readonly gaps?: readonly Gap[] | undefined;
 }

@@ -49,7 +49,7 @@ export class LeftOutRanges {
 /** Returns the sequence up to which the origin is the stream from which the range was copied. */
 function sharedSeqOf(range: CopiedRange, index: string, { identity, ancestors = [] }: OriginFacts): number {
   if (range.identity !== '') return identity === '' ? 0 : (lastSharedSeq(range.identity, identity, ancestors) ?? 0);
-  // Older versions of nats-server name no identity. There the time of the mark shows a stream that was created again.
+  // Older versions of nats-server name no identity. There the checkpoint's time shows a recreated stream.
   return range.mark !== undefined && originOf(range.index) === originOf(index) ? range.lastSeq : 0;
 }
 

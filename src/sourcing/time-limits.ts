@@ -21,8 +21,8 @@ export const MAX_SILENCE_TIMEOUT_MS = 8 * SILENCE_TIMEOUT_MS;
 export const SHORT_TIMEOUT_MS = SLOW_NODE_ANSWER_MS;
 /** How often a stopped mirror looks whether it was purged or has opted in. */
 export const STOPPED_CHECK_MS = 1_000;
-/** Shortest time between two marks of a source in the stream's log. */
-export const MARK_INTERVAL_MS = 1_000;
+/** Shortest time between two checkpoints of a source in the stream's log. */
+export const CHECKPOINT_INTERVAL_MS = 1_000;
 
 // Attempts to reach the origin
 

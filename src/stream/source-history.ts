@@ -9,7 +9,7 @@ import { isObject } from '../base/text/json-fields.ts';
 export const MAX_HISTORY_ITEMS = 32;
 
 /** A message of an origin, and the time at which the origin stored it. A sequence that is used again has a later time. */
-export type OriginMark = readonly [seq: number, timeUs: number];
+export type SourceCheckpoint = readonly [seq: number, timeUs: number];
 /** Sequences that the origin had removed before they could be copied, both inclusive. A restore may bring them back. */
 export type Gap = readonly [firstSeq: number, lastSeq: number];
 
@@ -22,7 +22,8 @@ export interface CopiedRange {
   readonly lastSeq: number;
   /** Older messages are not part of the range. */
   readonly firstUs?: number | undefined;
-  readonly mark?: OriginMark | undefined;
+  /** The latest checkpoint. The field is stored under this name. */
+  readonly mark?: SourceCheckpoint | undefined;
   readonly gaps?: readonly Gap[] | undefined;
 }
 

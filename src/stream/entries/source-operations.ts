@@ -1,5 +1,5 @@
 /** Applies the operations by which a leader records what it has learned from an origin (`LEVEL_OF.sourceHistories`). */
-import { MAX_HISTORY_ITEMS, type Gap, type OriginMark } from '../source-history.ts';
+import { MAX_HISTORY_ITEMS, type Gap, type SourceCheckpoint } from '../source-history.ts';
 import type { SourcePositions } from '../source-positions.ts';
 import type { SourceOperation } from '../types.ts';
 
@@ -22,10 +22,10 @@ export function applySourceOperation(sources: SourcePositions, operation: Source
   }
 }
 
-function markSource(sources: SourcePositions, index: string, at: { identity: string; mark: OriginMark }): void {
+function markSource(sources: SourcePositions, index: string, at: { identity: string; mark: SourceCheckpoint }): void {
   const { identity, mark } = at;
   const known = sources.get(index)?.identity ?? '';
-  // The mark is from an earlier session, or the stream has stored nothing of the present one.
+  // The checkpoint is from an earlier session, or the stream has stored nothing of the present one.
   if (known !== '' && known !== identity) return;
   sources.advance({ index, seq: mark[0], identity });
   const leftOut = sources

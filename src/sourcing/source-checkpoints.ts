@@ -5,14 +5,14 @@
 import { ignoreLostLeadership } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
 import { LEVEL_OF, type StreamInstance } from '../stream/index.ts';
-import { MARK_INTERVAL_MS } from './time-limits.ts';
+import { CHECKPOINT_INTERVAL_MS } from './time-limits.ts';
 
-export class SourceMarks {
+export class SourceCheckpoints {
   readonly #stream: StreamInstance;
   readonly #index: string;
   readonly #runtime: Runtime;
   #identity = '';
-  /** 0 if no mark waits. */
+  /** 0 if no checkpoint waits. */
   #seq = 0;
   #timeUs = 0;
   #pause: Timer | undefined;
@@ -33,7 +33,7 @@ export class SourceMarks {
     if (this.#pause === undefined) this.#proposeAfter(0);
   }
 
-  /** Drops the waiting mark, because the source is about to go back. */
+  /** Drops the waiting checkpoint, because the source is about to go back. */
   clear(): void {
     this.#seq = 0;
   }
@@ -47,7 +47,7 @@ export class SourceMarks {
   #proposeAfter(delayMs: number): void {
     this.#pause = this.#runtime.after(delayMs, () => {
       this.#pause = undefined;
-      if (this.#seq > 0) this.#proposeAfter(MARK_INTERVAL_MS);
+      if (this.#seq > 0) this.#proposeAfter(CHECKPOINT_INTERVAL_MS);
       this.#propose();
     });
   }
