@@ -27,8 +27,8 @@ export const MAX_RETAINED_HOLD_MS = 250;
 export const SUBSCRIPTIONS_KNOWN_MS = 1000;
 /** The pauses before the consumer is asked whether messages of QoS 0 still have anything to wait for. */
 export const CATCH_UP_MS = { first: 20, max: 1000 };
-/** The mark of a deletion is removed at once, or after this time if its node fails first. */
-export const MARK_TTL_S = 60;
+/** The tombstone of a deletion is removed at once, or after this time if its node fails first. */
+export const TOMBSTONE_TTL_S = 60;
 /** A request can be answered for this long, unless later ones need its memory. */
 export const RESPONSE_OPEN_MS = 2 * MINUTE_MS;
 /** A delivery that is lost between nodes, with none after it, is noticed when the consumer repeats it. */

@@ -47,7 +47,7 @@ export {
   storedShares,
   type TopicMessage,
 } from './session/filters.ts';
-export { LiveOrder, markOf } from './session/live-order.ts';
+export { LiveOrder, fingerprintOf } from './session/live-order.ts';
 export { storedSubjects } from './session/stored-subjects.ts';
 export { NEW_OUTBOX, Outbox, type OutboxEffects, type OutboxState, type SavedFlight } from './session/outbox.ts';
 export {

@@ -18,7 +18,7 @@ const SLOT_BYTES = 160;
 const HASHED_PAYLOAD_BYTES = 32;
 
 interface Slot {
-  readonly mark: number;
+  readonly fingerprint: number;
   /** Counts the live arrivals. */
   readonly ticket: number;
   readonly atMs: number;
@@ -29,7 +29,7 @@ interface Slot {
 class Slots {
   open = 0;
   readonly #line = new Fifo<Slot>();
-  readonly #byMark = new Map<number, Fifo<Slot>>();
+  readonly #byFingerprint = new Map<number, Fifo<Slot>>();
 
   get size(): number {
     return this.#line.size;
@@ -40,19 +40,19 @@ class Slots {
   }
 
   add(slot: Slot): void {
-    const same = this.#byMark.get(slot.mark) ?? new Fifo<Slot>();
+    const same = this.#byFingerprint.get(slot.fingerprint) ?? new Fifo<Slot>();
     same.push(slot);
-    this.#byMark.set(slot.mark, same);
+    this.#byFingerprint.set(slot.fingerprint, same);
     this.#line.push(slot);
     this.open++;
   }
 
-  /** Closes and returns the oldest slot with this mark. */
-  close(mark: number): Slot | undefined {
-    const same = this.#byMark.get(mark);
+  /** Closes and returns the oldest slot with this fingerprint. */
+  close(fingerprint: number): Slot | undefined {
+    const same = this.#byFingerprint.get(fingerprint);
     const slot = same?.shift();
     if (slot === undefined) return undefined;
-    if (same!.size === 0) this.#byMark.delete(mark);
+    if (same!.size === 0) this.#byFingerprint.delete(fingerprint);
     slot.isOpen = false;
     this.open--;
     while (this.#line.first?.isOpen === false) this.#line.shift();
@@ -60,7 +60,7 @@ class Slots {
   }
 
   closeBefore(atMs: number): void {
-    for (let slot = this.first; slot !== undefined && slot.atMs < atMs; slot = this.first) this.close(slot.mark);
+    for (let slot = this.first; slot !== undefined && slot.atMs < atMs; slot = this.first) this.close(slot.fingerprint);
   }
 }
 
@@ -112,10 +112,10 @@ export class LiveOrder {
   }
 
   /** Takes the live copy of a message that will come stored. `isShort`: the node has no memory for slots. */
-  announced(mark: number, nowMs: number, isShort: boolean): void {
+  announced(fingerprint: number, nowMs: number, isShort: boolean): void {
     this.#early.closeBefore(nowMs - LATE_COPY_MS);
-    if (this.#early.close(mark) !== undefined) return;
-    this.#slots.add({ mark, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
+    if (this.#early.close(fingerprint) !== undefined) return;
+    this.#slots.add({ fingerprint, ticket: ++this.#ticket, atMs: nowMs, isOpen: true });
     this.#forget(isShort ? 0 : MAX_SLOTS, -Infinity);
   }
 
@@ -131,21 +131,21 @@ export class LiveOrder {
     for (let first = slots.first; first !== undefined; first = slots.first) {
       if ((slots.size <= maxCount && first.atMs >= staleMs) || first.ticket > (this.#waiting.first?.ticket ?? Infinity))
         return;
-      this.#behindAt = slots.close(first.mark)!.ticket;
+      this.#behindAt = slots.close(first.fingerprint)!.ticket;
     }
   }
 
   /** Call it before a stored message goes to the outbox. `behind`: the number of messages after it in the consumer. */
-  beforeStored(mark: number, behind: number, nowMs: number): void {
+  beforeStored(fingerprint: number, behind: number, nowMs: number): void {
     // In a backlog, an old message may look like one that has a slot.
     const mayHaveSlot = this.#behindAt === undefined || behind < this.#slots.open;
-    const slot = mayHaveSlot ? this.#slots.close(mark) : undefined;
+    const slot = mayHaveSlot ? this.#slots.close(fingerprint) : undefined;
     if (slot !== undefined) {
       this.#behindAt = undefined;
       this.#sendBefore(slot.ticket);
     } else if (this.#behindAt === undefined) {
-      if (this.#early.size >= MAX_SLOTS) this.#early.close(this.#early.first!.mark);
-      this.#early.add({ mark, ticket: 0, atMs: nowMs, isOpen: true });
+      if (this.#early.size >= MAX_SLOTS) this.#early.close(this.#early.first!.fingerprint);
+      this.#early.add({ fingerprint, ticket: 0, atMs: nowMs, isOpen: true });
     }
   }
 
@@ -186,7 +186,7 @@ export class LiveOrder {
 }
 
 /** A number by which the live and the stored copy of a message find each other. Equal messages keep their order. */
-export function markOf(subject: Buffer, subjectStart: number, subjectEnd: number, body: Body): number {
+export function fingerprintOf(subject: Buffer, subjectStart: number, subjectEnd: number, body: Body): number {
   const { buffer, payloadStart, payloadEnd } = body;
   const hashedEnd = Math.min(payloadEnd, payloadStart + HASHED_PAYLOAD_BYTES);
   let hash = payloadEnd - payloadStart;
