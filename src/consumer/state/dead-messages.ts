@@ -1,4 +1,4 @@
-/** A consumer's dead messages, which wait until a stream has stored their dead letters. The oldest mark comes first. */
+/** A consumer's dead messages, which wait until a stream has stored their dead letters. The first to die comes first. */
 import type { DeadMessage, DeadReason } from '../types.ts';
 import { ExhaustedMessages } from './exhausted-messages.ts';
 
@@ -7,16 +7,16 @@ export const DEAD_REASONS: readonly DeadReason[] = ['max_deliver', 'term', 'expi
 
 export class DeadMessages {
   /** The value of a message holds both its deliveries and its reason. */
-  readonly #marks = new ExhaustedMessages();
+  readonly #packed = new ExhaustedMessages();
   readonly #details = new Map<number, string>();
 
   get size(): number {
-    return this.#marks.size;
+    return this.#packed.size;
   }
 
   /** Infinity if there is none. */
   get lowest(): number {
-    return this.#marks.lowest;
+    return this.#packed.lowest;
   }
 
   /** The texts with which workers terminated messages, by stream sequence. */
@@ -25,20 +25,20 @@ export class DeadMessages {
   }
 
   *[Symbol.iterator](): Generator<DeadMessage> {
-    for (const [seq, mark] of this.#marks) yield this.#unpack(seq, mark);
+    for (const [seq, packed] of this.#packed) yield this.#unpack(seq, packed);
   }
 
   has(seq: number): boolean {
-    return this.#marks.has(seq);
+    return this.#packed.has(seq);
   }
 
   get(seq: number): DeadMessage | undefined {
-    const mark = this.#marks.get(seq);
-    return mark === undefined ? undefined : this.#unpack(seq, mark);
+    const packed = this.#packed.get(seq);
+    return packed === undefined ? undefined : this.#unpack(seq, packed);
   }
 
   add({ seq, deliveries, reason, detail }: DeadMessage): void {
-    this.#marks.set(seq, deliveries * DEAD_REASONS.length + DEAD_REASONS.indexOf(reason));
+    this.#packed.set(seq, deliveries * DEAD_REASONS.length + DEAD_REASONS.indexOf(reason));
     if (detail !== undefined) this.explain(seq, detail);
   }
 
@@ -48,12 +48,12 @@ export class DeadMessages {
 
   delete(seq: number): boolean {
     this.#details.delete(seq);
-    return this.#marks.delete(seq);
+    return this.#packed.delete(seq);
   }
 
   /** Removes all messages up to and including `through`, and calls `each` after each of them. */
   deleteThrough(through: number, each?: (seq: number) => void): void {
-    this.#marks.deleteThrough(through, (seq) => {
+    this.#packed.deleteThrough(through, (seq) => {
       this.#details.delete(seq);
       each?.(seq);
     });
@@ -61,13 +61,13 @@ export class DeadMessages {
 
   /** Messages up to and including `through`. */
   *through(through: number): Generator<DeadMessage> {
-    for (const seq of this.#marks.through(through)) yield this.get(seq)!;
+    for (const seq of this.#packed.through(through)) yield this.get(seq)!;
   }
 
-  #unpack(seq: number, mark: number): DeadMessage {
+  #unpack(seq: number, packed: number): DeadMessage {
     const { length } = DEAD_REASONS;
     const detail = this.#details.get(seq);
-    const message = { seq, deliveries: Math.floor(mark / length), reason: DEAD_REASONS[mark % length]! };
+    const message = { seq, deliveries: Math.floor(packed / length), reason: DEAD_REASONS[packed % length]! };
     return detail === undefined ? message : { ...message, detail };
   }
 }

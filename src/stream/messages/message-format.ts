@@ -4,7 +4,7 @@
  *
  * A message is `u32 length | u32 headersLength | u16 subjectLength | u16 flags | subject | headers | payload`,
  * big-endian. `length` is the total length, including itself. The flags tell where the message comes from, and whether it
- * met a shortage (shortage-mark.ts). `headers` is the raw block from `NATS/1.0` through the blank line, or empty. A
+ * met a shortage (shortage-flag.ts). `headers` is the raw block from `NATS/1.0` through the blank line, or empty. A
  * batch is a sequence of messages without separators.
  */
 import { readUint16, readUint32, writeUint16, writeUint32 } from '../../base/bytes/big-endian.ts';

@@ -1,7 +1,7 @@
 /**
  * Finds the publishes that may remove as much as they add, while an account or a server has no room. Only applying a
  * message shows what it removes, because earlier proposals may change that. So the leader proposes these publishes with
- * a mark, and the replicas refuse those that would make the stream larger (net-growth.ts).
+ * a shortage flag, and the replicas refuse those that would make the stream larger (net-growth.ts).
  */
 import type { MessageView } from '../messages/message-format.ts';
 import { BATCH_ID, PublishHeaders, ROLLUP, SCHEDULE } from '../messages/publish-headers.ts';

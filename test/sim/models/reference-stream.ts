@@ -20,7 +20,7 @@ import {
   entryTimestamp,
 } from '../../../src/stream/entries/entry-format.ts';
 import { IDS_OUTLAST_PAUSE, LEVEL_OF } from '../../../src/stream/apply-level.ts';
-import { shortageOf } from '../../../src/stream/messages/shortage-mark.ts';
+import { shortageOf } from '../../../src/stream/messages/shortage-flag.ts';
 import { MAX_ID_AGEING_US } from '../../../src/stream/time-limits.ts';
 import type { LoggedOperation } from '../../../src/stream/entries/operation-applier.ts';
 import { isStub, sequencedBatchLayout, sequencedTimeUs } from '../../../src/stream/entries/sequenced-batch.ts';

@@ -4,7 +4,7 @@
  */
 import { ACCOUNT_RESOURCES_EXCEEDED } from '../../../../src/base/api/api-errors.ts';
 import { encodeMessage, type SubmissionException, type SubmissionOutcome } from '../../../../src/stream/index.ts';
-import { markShortage } from '../../../../src/stream/messages/shortage-mark.ts';
+import { flagShortage } from '../../../../src/stream/messages/shortage-flag.ts';
 import type { Client } from '../../clients/client.ts';
 import type { Replica } from '../../inspector.ts';
 import type { PublishOutcome } from '../../models/checkers.ts';
@@ -179,7 +179,7 @@ export class Publisher {
   #encode(batch: readonly SentMessage[]): Buffer {
     const { allowRollupHdrs, maxMsgsPerSubject } = this.#stream.config;
     const isShort = (allowRollupHdrs || maxMsgsPerSubject > 0) && this.#stage.random.chance(SHORTAGE_CHANCE);
-    return isShort ? markShortage(encode(batch), ACCOUNT_RESOURCES_EXCEEDED) : encode(batch);
+    return isShort ? flagShortage(encode(batch), ACCOUNT_RESOURCES_EXCEEDED) : encode(batch);
   }
 
   #submit(batch: readonly SentMessage[], tries: number): void {

@@ -1,6 +1,6 @@
 /**
- * Marks messages for which the account or the leader's server had no room. A marked message is stored only if it leaves
- * its stream no larger. The mark is in the message's flags, and names the error with which it is refused otherwise.
+ * Flags messages for which the account or the leader's server had no room. A flagged message is stored only if it leaves
+ * its stream no larger. The flag has two bits, which name the error with which it is refused otherwise.
  */
 import {
   ACCOUNT_RESOURCES_EXCEEDED,
@@ -17,23 +17,23 @@ const ERRORS = [undefined, INSUFFICIENT_RESOURCES, ACCOUNT_RESOURCES_EXCEEDED, N
 const SHIFT = 1;
 const MASK = 0b11 << SHIFT;
 
-/** The error in the mark of the message at `offset`; undefined if it has no mark. */
+/** The error in the shortage flag of the message at `offset`; undefined if it has none. */
 export function shortageOf(messages: Buffer, offset: number): ApiError | undefined {
   return ERRORS[(messages[offset + AT_LOW_FLAGS]! & MASK) >> SHIFT];
 }
 
-/** Marks all of `messages`, which must be whole, in place. Returns the same buffer. */
-export function markShortage(messages: Buffer, error: ApiError): Buffer {
+/** Flags all of `messages`, which must be whole, in place. Returns the same buffer. */
+export function flagShortage(messages: Buffer, error: ApiError): Buffer {
   const number = ERRORS.indexOf(error);
-  invariant(number > 0, 'a shortage must have an error that a mark can name');
+  invariant(number > 0, 'a shortage must have an error that the flag can name');
   for (let at = 0; at < messages.length; at += readUint32(messages, at)) {
     messages[at + AT_LOW_FLAGS] = (messages[at + AT_LOW_FLAGS]! & ~MASK) | (number << SHIFT);
   }
   return messages;
 }
 
-/** The length of the messages that have no mark, and so may make their stream larger. All must be whole. */
-export function unmarkedBytes(messages: Buffer): number {
+/** The length of the messages that have no shortage flag, and so may make their stream larger. All must be whole. */
+export function unflaggedBytes(messages: Buffer): number {
   let bytes = 0;
   for (let at = 0, length; at < messages.length; at += length) {
     length = readUint32(messages, at);

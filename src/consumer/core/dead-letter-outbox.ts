@@ -1,5 +1,5 @@
 /**
- * Tracks the messages that a consumer has marked as dead, and releases each for its dead letter once that mark is
+ * Tracks the messages that a consumer has marked as dead, and releases each for its dead letter once that state is
  * committed. If the letter were sent earlier, the next leader could deliver a message that is already in the
  * dead-letter stream.
  */
@@ -7,15 +7,15 @@ import type { Ledger } from '../state/ledger.ts';
 import type { DeadMessage } from '../types.ts';
 import type { ConsumerEffects } from './effects.ts';
 
-/** Maximum number of marks that one progress entry takes back. */
+/** Maximum number of dead messages that one progress entry takes back. */
 const MAX_UNMARKED = 4096;
 /** Maximum number of advisories for one removal of many messages. The last one counts the others. */
 const MAX_ADVISORIES = 1000;
 
-export class DeadMarks {
+export class DeadLetterOutbox {
   readonly #ledger: Ledger;
   readonly #effects: ConsumerEffects;
-  /** Dead messages that `take` has not returned yet, in the order of their marks, and so of their commits. */
+  /** Dead messages that `take` has not returned yet, in the order in which they died and are committed. */
   readonly #untaken: number[] = [];
 
   /** Starts with all dead messages that the ledger has. */
@@ -26,13 +26,13 @@ export class DeadMarks {
     ledger.onDead = (seq) => this.#untaken.push(seq);
   }
 
-  /** Asks for a call of `take` if a further mark is committed. Call it after each record. */
+  /** Asks for a call of `take` if a further dead message is committed. Call it after each record. */
   offer(): void {
     const [seq] = this.#untaken;
     if (seq !== undefined && !this.#awaitsCommit(seq)) this.#effects.deadLetters = true;
   }
 
-  /** Returns each dead message once, when its mark is committed. The oldest mark comes first. */
+  /** Returns each dead message once, when it is committed as dead, in the order in which they died. */
   take(): DeadMessage[] {
     const waiting = this.#untaken.findIndex((seq) => this.#awaitsCommit(seq));
     const seqs = this.#untaken.splice(0, waiting < 0 ? Infinity : waiting);
@@ -50,7 +50,7 @@ export class DeadMarks {
 }
 
 /**
- * Turns dead messages of a consumer that has dead letters no longer into what they would be without: done if
+ * Turns dead messages of a consumer whose dead letters were switched off into ordinary ones: done if
  * terminated, otherwise out of attempts. Call it again after each record.
  */
 export function unmarkDead(ledger: Ledger): void {
