@@ -2385,7 +2385,7 @@ export namespace millrace {
             id?: (string|null);
             group: number;
             untilUs?: (number|null);
-            shared?: (millrace.MessageMark.$Properties|null);
+            shared?: (millrace.MessagePosition.$Properties|null);
             cutAfter?: (number|null);
             static encode(message: millrace.RescueStep.Weighing.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RescueStep.Weighing & millrace.RescueStep.Weighing.$Shape;
@@ -2395,7 +2395,7 @@ export namespace millrace {
                 id?: (string|null);
                 group?: (number|null);
                 untilUs?: (number|null);
-                shared?: (millrace.MessageMark.$Properties|null);
+                shared?: (millrace.MessagePosition.$Properties|null);
                 cutAfter?: (number|null);
                 $unknowns?: Uint8Array[];
             }
@@ -2409,7 +2409,7 @@ export namespace millrace {
             id: string;
             group: number;
             isOrphan: boolean;
-            shared?: (millrace.MessageMark.$Properties|null);
+            shared?: (millrace.MessagePosition.$Properties|null);
             cutAfter?: (number|null);
             static encode(message: millrace.RescueStep.SettingAside.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
             static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.RescueStep.SettingAside & millrace.RescueStep.SettingAside.$Shape;
@@ -2419,7 +2419,7 @@ export namespace millrace {
                 id?: (string|null);
                 group?: (number|null);
                 isOrphan?: (boolean|null);
-                shared?: (millrace.MessageMark.$Properties|null);
+                shared?: (millrace.MessagePosition.$Properties|null);
                 cutAfter?: (number|null);
                 $unknowns?: Uint8Array[];
             }
@@ -2607,23 +2607,23 @@ export namespace millrace {
             differs = 2
         }
     }
-    interface IMessageMark extends millrace.MessageMark.$Properties {
+    interface IMessagePosition extends millrace.MessagePosition.$Properties {
     }
-    class MessageMark {
-        constructor(properties?: millrace.MessageMark.$Properties);
+    class MessagePosition {
+        constructor(properties?: millrace.MessagePosition.$Properties);
         $unknowns?: Uint8Array[];
         seq: number;
         timestampUs: number;
-        static encode(message: millrace.MessageMark.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.MessageMark & millrace.MessageMark.$Shape;
+        static encode(message: millrace.MessagePosition.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.MessagePosition & millrace.MessagePosition.$Shape;
     }
-    namespace MessageMark {
+    namespace MessagePosition {
         interface $Properties {
             seq?: (number|null);
             timestampUs?: (number|null);
             $unknowns?: Uint8Array[];
         }
-        type $Shape = millrace.MessageMark.$Properties;
+        type $Shape = millrace.MessagePosition.$Properties;
     }
     interface IWeightSoFar extends millrace.WeightSoFar.$Properties {
     }
@@ -2649,7 +2649,7 @@ export namespace millrace {
             stream: string;
             messages: number;
             lastTimestampUs: number;
-            newest?: (millrace.MessageMark.$Properties|null);
+            newest?: (millrace.MessagePosition.$Properties|null);
             unshared: number;
             bytes: number;
             roomBytes: number;
@@ -2664,7 +2664,7 @@ export namespace millrace {
                 stream?: (string|null);
                 messages?: (number|null);
                 lastTimestampUs?: (number|null);
-                newest?: (millrace.MessageMark.$Properties|null);
+                newest?: (millrace.MessagePosition.$Properties|null);
                 unshared?: (number|null);
                 bytes?: (number|null);
                 roomBytes?: (number|null);

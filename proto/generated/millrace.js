@@ -11595,7 +11595,7 @@ export const millrace = $root.millrace = (() => {
                 if (message.untilUs != null && $Object.hasOwnProperty.call(message, "untilUs"))
                     writer.uint32(/* id 3, wireType 0 =*/24).int64(message.untilUs);
                 if (message.shared != null && $Object.hasOwnProperty.call(message, "shared"))
-                    $root.millrace.MessageMark.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                    $root.millrace.MessagePosition.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.cutAfter != null && $Object.hasOwnProperty.call(message, "cutAfter"))
                     writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.cutAfter);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -11656,7 +11656,7 @@ export const millrace = $root.millrace = (() => {
                     case 4: {
                             if (wireType !== 2)
                                 break;
-                            message.shared = $root.millrace.MessageMark.decode(reader, reader.size(), $undefined, _depth + 1, message.shared);
+                            message.shared = $root.millrace.MessagePosition.decode(reader, reader.size(), $undefined, _depth + 1, message.shared);
                             message._shared = "shared";
                             continue;
                         }
@@ -11723,7 +11723,7 @@ export const millrace = $root.millrace = (() => {
                 if (message.isOrphan != null && $Object.hasOwnProperty.call(message, "isOrphan") && message.isOrphan !== false)
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isOrphan);
                 if (message.shared != null && $Object.hasOwnProperty.call(message, "shared"))
-                    $root.millrace.MessageMark.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                    $root.millrace.MessagePosition.encode(message.shared, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.cutAfter != null && $Object.hasOwnProperty.call(message, "cutAfter"))
                     writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.cutAfter);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -11788,7 +11788,7 @@ export const millrace = $root.millrace = (() => {
                     case 4: {
                             if (wireType !== 2)
                                 break;
-                            message.shared = $root.millrace.MessageMark.decode(reader, reader.size(), $undefined, _depth + 1, message.shared);
+                            message.shared = $root.millrace.MessagePosition.decode(reader, reader.size(), $undefined, _depth + 1, message.shared);
                             message._shared = "shared";
                             continue;
                         }
@@ -12670,16 +12670,16 @@ export const millrace = $root.millrace = (() => {
         })();
         return LogMatches;
     })();
-    millrace.MessageMark = (function() {
-        const MessageMark = function (properties) {
+    millrace.MessagePosition = (function() {
+        const MessagePosition = function (properties) {
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
                         this[keys[i]] = properties[keys[i]];
         };
-        MessageMark.prototype.seq = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-        MessageMark.prototype.timestampUs = $util.Long ? $util.Long.fromBits(0,0,false) : 0;
-        MessageMark.encode = function (message, writer, _depth) {
+        MessagePosition.prototype.seq = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        MessagePosition.prototype.timestampUs = $util.Long ? $util.Long.fromBits(0,0,false) : 0;
+        MessagePosition.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
             if (_depth === $undefined)
@@ -12695,7 +12695,7 @@ export const millrace = $root.millrace = (() => {
                     writer.raw(message.$unknowns[i]);
             return writer;
         };
-        MessageMark.decode = function (reader, length, _end, _depth, _target) {
+        MessagePosition.decode = function (reader, length, _end, _depth, _target) {
             if (!(reader instanceof $Reader))
                 reader = $Reader.create(reader);
             if (_depth === $undefined)
@@ -12712,7 +12712,7 @@ export const millrace = $root.millrace = (() => {
                 length = reader.len;
                 reader.len = end;
             }
-            message = _target || new $root.millrace.MessageMark();
+            message = _target || new $root.millrace.MessagePosition();
             while (reader.pos < end) {
                 let start = reader.pos;
                 let tag = reader.tag();
@@ -12756,7 +12756,7 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("missing end group");
             return message;
         };
-        return MessageMark;
+        return MessagePosition;
     })();
     millrace.WeightSoFar = (function() {
         const WeightSoFar = function (properties) {
@@ -12882,7 +12882,7 @@ export const millrace = $root.millrace = (() => {
                 if (message.lastTimestampUs != null && $Object.hasOwnProperty.call(message, "lastTimestampUs") && (typeof message.lastTimestampUs === "object" ? message.lastTimestampUs.low || message.lastTimestampUs.high : message.lastTimestampUs !== 0))
                     writer.uint32(/* id 4, wireType 0 =*/32).int64(message.lastTimestampUs);
                 if (message.newest != null && $Object.hasOwnProperty.call(message, "newest"))
-                    $root.millrace.MessageMark.encode(message.newest, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                    $root.millrace.MessagePosition.encode(message.newest, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.unshared != null && $Object.hasOwnProperty.call(message, "unshared") && (typeof message.unshared === "object" ? message.unshared.low || message.unshared.high : message.unshared !== 0))
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.unshared);
                 if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
@@ -12964,7 +12964,7 @@ export const millrace = $root.millrace = (() => {
                     case 5: {
                             if (wireType !== 2)
                                 break;
-                            message.newest = $root.millrace.MessageMark.decode(reader, reader.size(), $undefined, _depth + 1, message.newest);
+                            message.newest = $root.millrace.MessagePosition.decode(reader, reader.size(), $undefined, _depth + 1, message.newest);
                             message._newest = "newest";
                             continue;
                         }

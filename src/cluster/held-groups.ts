@@ -26,7 +26,7 @@ import type {
 import { holdersOf } from './catalogue/catalogue-state.ts';
 import { labelOf, storedReplica } from './catalogue/stream-label.ts';
 import { KEEPS_READING } from './rescue/advice.ts';
-import type { GivingUp, MessageMark, Weight } from './rescue/step-messages.ts';
+import type { GivingUp, MessagePosition, Weight } from './rescue/step-messages.ts';
 import { REOPEN_MS, SET_ASIDE_RETRY_MS } from './time-limits.ts';
 import type { StoredReplica, StreamAssignment, WatchedCatalogue } from './types.ts';
 
@@ -61,7 +61,7 @@ export interface HeldGroupsOptions {
   /** Called when the group is about to leave this node. */
   readonly leaving: (group: GroupId) => void;
   /** Sets aside the messages of a closed replica after `shared`, or else all. Resolves when they are durable. */
-  readonly setAside: (replica: StoredReplica, shared?: MessageMark) => Promise<Weight>;
+  readonly setAside: (replica: StoredReplica, shared?: MessagePosition) => Promise<Weight>;
 }
 
 export class HeldGroups {

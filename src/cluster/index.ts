@@ -37,7 +37,7 @@ import type { ClusterNode } from './types.ts';
 
 export * from './types.ts';
 export type { Answer, CallHandler, CallName, Question } from './call-table.ts';
-export type { MessageMark, Weight } from './rescue/step-messages.ts';
+export type { MessagePosition, Weight } from './rescue/step-messages.ts';
 export { holdersOf } from './catalogue/catalogue-state.ts';
 export { HeldGroups } from './held-groups.ts';
 export { hasTag } from './catalogue/placement.ts';

@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { RescueLoss } from '../types.ts';
 import type { DiagnosedStream, Situation } from './situation.ts';
-import type { MessageMark, Weight } from './step-messages.ts';
+import type { MessagePosition, Weight } from './step-messages.ts';
 import type { Answer, Question, Step } from './steps.ts';
 import { standingOf, type Surveys } from './survey.ts';
 
@@ -24,7 +24,7 @@ export type AskPatiently = <S extends Step & ('weigh' | 'setAside')>(
 export interface Loss extends RescueLoss {
   readonly group: GroupId;
   /** For a rival: the last message that it shares with the history that continues. */
-  readonly shared: MessageMark | undefined;
+  readonly shared: MessagePosition | undefined;
   /** See `Weighing.cutAfter`. */
   readonly cutAfter?: number;
   readonly bytes: number;

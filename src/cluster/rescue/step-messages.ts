@@ -48,7 +48,7 @@ export interface GroupEnd {
 /** Whether a log has an entry. `unknown`: it no longer reaches that far back. */
 export type LogMatch = 'has' | 'differs' | 'unknown';
 
-export interface MessageMark {
+export interface MessagePosition {
   readonly seq: number;
   readonly timestampUs: number;
 }
@@ -61,7 +61,7 @@ export interface Weighing {
   /** Asks only for the entries after this index, which a defect has cut off from the log. */
   readonly cutAfter?: number | undefined;
   /** Such a message of the history that continues. */
-  readonly shared?: MessageMark | undefined;
+  readonly shared?: MessagePosition | undefined;
 }
 
 export interface GivingUp {
@@ -70,7 +70,7 @@ export interface GivingUp {
   /** See `Weighing.cutAfter`. The replica then stays open. */
   readonly cutAfter?: number | undefined;
   /** Only the messages after this one are set aside. */
-  readonly shared?: MessageMark | undefined;
+  readonly shared?: MessagePosition | undefined;
 }
 
 /** A node describes the messages of one replica with these figures. */
@@ -82,7 +82,7 @@ export interface Weight {
   /** The time of its last message, ack or new durable consumer. */
   readonly promisedUs?: number | undefined;
   /** See `Weighing.untilUs`. */
-  readonly newest?: MessageMark | undefined;
+  readonly newest?: MessagePosition | undefined;
   /** The number of messages after the shared one, and about their size. */
   readonly unshared: number;
   readonly bytes: number;
