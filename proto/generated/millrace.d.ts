@@ -2652,7 +2652,7 @@ export namespace millrace {
             newest?: (millrace.MessagePosition.$Properties|null);
             unshared: number;
             bytes: number;
-            roomBytes: number;
+            availableBytes: number;
             overdrawnBytes: number;
             promisedUs?: (number|null);
             static encode(message: millrace.WeightSoFar.Weight.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
@@ -2667,7 +2667,7 @@ export namespace millrace {
                 newest?: (millrace.MessagePosition.$Properties|null);
                 unshared?: (number|null);
                 bytes?: (number|null);
-                roomBytes?: (number|null);
+                availableBytes?: (number|null);
                 overdrawnBytes?: (number|null);
                 promisedUs?: (number|null);
                 $unknowns?: Uint8Array[];

@@ -12851,7 +12851,7 @@ export const millrace = $root.millrace = (() => {
             Weight.prototype.newest = null;
             Weight.prototype.unshared = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.bytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-            Weight.prototype.roomBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Weight.prototype.availableBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.overdrawnBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Weight.prototype.promisedUs = null;
             // OneOf field names bound to virtual getters and setters
@@ -12887,8 +12887,8 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.unshared);
                 if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.bytes);
-                if (message.roomBytes != null && $Object.hasOwnProperty.call(message, "roomBytes") && (typeof message.roomBytes === "object" ? message.roomBytes.low || message.roomBytes.high : message.roomBytes !== 0))
-                    writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.roomBytes);
+                if (message.availableBytes != null && $Object.hasOwnProperty.call(message, "availableBytes") && (typeof message.availableBytes === "object" ? message.availableBytes.low || message.availableBytes.high : message.availableBytes !== 0))
+                    writer.uint32(/* id 8, wireType 0 =*/64).uint64(message.availableBytes);
                 if (message.overdrawnBytes != null && $Object.hasOwnProperty.call(message, "overdrawnBytes") && (typeof message.overdrawnBytes === "object" ? message.overdrawnBytes.low || message.overdrawnBytes.high : message.overdrawnBytes !== 0))
                     writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.overdrawnBytes);
                 if (message.promisedUs != null && $Object.hasOwnProperty.call(message, "promisedUs"))
@@ -12990,9 +12990,9 @@ export const millrace = $root.millrace = (() => {
                             if (wireType !== 0)
                                 break;
                             if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
-                                message.roomBytes = value;
+                                message.availableBytes = value;
                             else
-                                delete message.roomBytes;
+                                delete message.availableBytes;
                             continue;
                         }
                     case 9: {

@@ -111,8 +111,8 @@ export class UnavailableError extends Error {
 }
 
 /** The node or the account has reached its storage limit. Nothing was proposed, so the caller may retry. */
-export class NoRoomError extends Error {
-  override readonly name = 'NoRoomError';
+export class NoCapacityError extends Error {
+  override readonly name = 'NoCapacityError';
 }
 
 export class InvariantError extends Error {

@@ -170,7 +170,7 @@ export class LeaderRoute {
   }
 
   /** For lanes: returns false if there is no room for another waiting task. */
-  hasRoomFor(task: LeaderTask): boolean {
+  hasCapacityFor(task: LeaderTask): boolean {
     return this.#waitingBytes + task.bytes <= this.#maxWaitingBytes && this.#waitingTasks < MAX_WAITING_TASKS;
   }
 
@@ -287,7 +287,7 @@ export class Lane {
     this.#admit(task, maxWaitMs);
     const leader = this.isEmpty ? this.#nextLeader() : undefined;
     if (leader !== undefined) this.#start(task, leader);
-    else if (!this.#isClosed && this.#route.hasRoomFor(task)) this.#wait(task);
+    else if (!this.#isClosed && this.#route.hasCapacityFor(task)) this.#wait(task);
     else task.refuse();
   }
 

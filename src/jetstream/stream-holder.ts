@@ -95,13 +95,22 @@ export class StreamHolder {
           return assignment === undefined ? 1 : assignedConfig(assignment).numReplicas;
         };
         const hasMaxBytes = (): boolean => (cluster.catalogue.streamOfGroup(group)?.config.maxBytes ?? 0) > 0;
-        const seekRoom = (): boolean => this.#handover.seekRoom(group, storage);
+        const seekCapacity = (): boolean => this.#handover.seekCapacity(group, storage);
         const isLedHere = (): boolean => {
           const status = this.#parts.streams.get(group)?.instance.status;
           return status?.role === 'leader' && status.ready;
         };
         const name = (): string | undefined => cluster.catalogue.streamOfGroup(group)?.name;
-        const gate = this.limits.gate({ account, name, group, storage, replicas, hasMaxBytes, isLedHere, seekRoom });
+        const gate = this.limits.gate({
+          account,
+          name,
+          group,
+          storage,
+          replicas,
+          hasMaxBytes,
+          isLedHere,
+          seekCapacity,
+        });
         const holds = (bytes: number): void => {
           gate.holds(bytes);
           this.usage.local.changed(group);
@@ -119,11 +128,11 @@ export class StreamHolder {
     const { cluster, streams, runtime, logger } = this.#parts;
     return new StreamHandover({
       runtime,
-      membersWithRoom: (group, storage) => {
+      membersWithCapacity: (group, storage) => {
         // The other nodes must know that this node is full before they look for space themselves.
         this.#space.review();
         const members = cluster.catalogue.streamOfGroup(group)?.members ?? [];
-        return cluster.host.fitness.withRoom(
+        return cluster.host.fitness.withCapacity(
           members.filter((node) => node !== cluster.node),
           storage,
         );

@@ -89,7 +89,7 @@ export const ADOPTION_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 export const CONFIG_RETRY_MS = 500;
 /** When disk space runs low, publishes to a limited stream wait this long for its garbage to be removed. */
 export const CLEANING_WAIT_MS = 2_000;
-/** How long publishes wait while a full leader hands its stream to a member with room. */
+/** How long publishes wait while a full leader hands its stream to a member with free capacity. */
 export const HANDOVER_TIMEOUT_MS = 2 * FAILOVER_MS;
 /** Delay before a full leader tries again to hand the same stream over. The other members may have no more room. */
 export const HANDOVER_RETRY_MS = 10_000;

@@ -137,7 +137,7 @@ class Response {
 
   add(message: StoredMessage, numPending: number): void {
     const writer = this.#writer;
-    if (!writer.hasRoomFor(message)) {
+    if (!writer.hasCapacityFor(message)) {
       this.#takeRun();
       writer.renew(message);
     }

@@ -68,11 +68,11 @@ export class ReplyWriter {
   /** Starts again with a reply for this message only, and overwrites earlier ones. */
   overwrite(message: StoredMessage): void {
     this.end = 0;
-    if (!this.hasRoomFor(message)) this.renew(message);
+    if (!this.hasCapacityFor(message)) this.renew(message);
     this.add(message, undefined);
   }
 
-  hasRoomFor(message: StoredMessage): boolean {
+  hasCapacityFor(message: StoredMessage): boolean {
     return this.end + this.#needed(message) <= this.buffer.length;
   }
 

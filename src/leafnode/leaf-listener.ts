@@ -68,8 +68,8 @@ export class LeafListener {
     return new ClientListener('leafnode', {
       runtime,
       logger,
-      onSocket: (socket, address, hasRoom) => {
-        if (!hasRoom) socket.destroy();
+      onSocket: (socket, address, hasCapacity) => {
+        if (!hasCapacity) socket.destroy();
         else if (tls !== undefined) entrance.admit(socket, address, { handshakes: tls, allowNonTls: false });
         else this.#admitPlain(socket, address);
       },

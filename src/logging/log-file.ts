@@ -80,7 +80,7 @@ export class LogFile implements LogSink {
   /** Writes the lines that are queued now. Later ones get a step of their own, so that a reopen is not held up. */
   async #writeQueued(): Promise<void> {
     const limitBytes = this.#file.sizeLimitBytes || Infinity;
-    let roomBytes: number;
+    let availableBytes: number;
     do {
       try {
         const { size } = await promisify(fstat)(this.#descriptor);
@@ -89,8 +89,8 @@ export class LogFile implements LogSink {
         const text = textOf(this.#inFlight.lines);
         if (text !== '') await promisify(writeFile)(this.#descriptor, text);
         this.#inFlight = undefined;
-        roomBytes = limitBytes - size - Buffer.byteLength(text);
-        if (roomBytes < 0) await this.#setAside();
+        availableBytes = limitBytes - size - Buffer.byteLength(text);
+        if (availableBytes < 0) await this.#setAside();
         this.#isFailing = false;
       } catch (error) {
         this.#isWriteDue = false;
@@ -98,7 +98,7 @@ export class LogFile implements LogSink {
         this.#inFlight = undefined;
         break;
       }
-    } while (roomBytes < 0 && !this.#queue.isEmpty);
+    } while (availableBytes < 0 && !this.#queue.isEmpty);
     this.#queue.reportDropped();
   }
 

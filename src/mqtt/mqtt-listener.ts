@@ -42,8 +42,8 @@ export class MqttListener {
     const limits = options.loginTimeoutMs === undefined ? {} : { authTimeoutMs: options.loginTimeoutMs };
     const accept = frontEnd.addProtocol({ connectionType: 'MQTT', authenticator, limits }, createClient);
     const overWebSocket = frontEnd.addProtocol({ connectionType: 'MQTT_WS', authenticator, limits }, createClient);
-    this.#acceptWebSocket = (transport, incoming, hasRoom) =>
-      overWebSocket(transport, withMqttMapping(incoming, serverOptions()), hasRoom);
+    this.#acceptWebSocket = (transport, incoming, hasCapacity) =>
+      overWebSocket(transport, withMqttMapping(incoming, serverOptions()), hasCapacity);
     this.#acceptor = parts.createAcceptor?.(accept) ?? this.#createListener(accept);
   }
 
@@ -90,8 +90,8 @@ export class MqttListener {
       logger,
       gathers: true,
       prepare: (socket) => (tls === undefined ? frontEnd.withSharedReads(socket) : socket),
-      onSocket: (socket, incoming, hasRoom) => {
-        if (!hasRoom || tls === undefined) accept(socket, incoming, hasRoom);
+      onSocket: (socket, incoming, hasCapacity) => {
+        if (!hasCapacity || tls === undefined) accept(socket, incoming, hasCapacity);
         else entrance.admit(socket, incoming, { handshakes: tls, allowNonTls: serverOptions().allowNonTls });
       },
     });

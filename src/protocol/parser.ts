@@ -33,7 +33,7 @@ export const ANNOUNCED_BYTES = 2 * 1024;
 const INITIAL_CARRY_BYTES = 512;
 /** If the carry buffer is larger than this, it is released after use. Thousands of idle connections each keep theirs. */
 const KEPT_CARRY_BYTES = 2 * 1024;
-/** A larger carry buffer needs room from `InputMemory`. */
+/** A larger carry buffer needs a reservation from `InputMemory`. */
 const LARGE_CARRY_BYTES = 16 * 1024;
 /**
  * The carry buffer has room for at most this many times the bytes that arrived. So one full read reserves a message of
@@ -64,8 +64,10 @@ export abstract class ProtocolParser {
   #carried = 0;
   /** Length of the operation in the carry buffer. 0 until its control line is complete. */
   #needed = 0;
-  /** True once the carry buffer has room from `#memory`. The message must then arrive without a further pause. */
-  #hasRoom = false;
+  /**
+   * True once the carry buffer has a reservation from `#memory`. The message must then arrive without a further pause.
+   */
+  #hasReservation = false;
   /** Bytes of a skipped operation that are still to come. */
   #skipped = 0;
 
@@ -217,7 +219,7 @@ export abstract class ProtocolParser {
   #append(chunk: Buffer, start: number, end: number): void {
     const size = this.#carried + end - start;
     if (size > this.#carry.length) {
-      if (this.#needed > Math.max(size, ANNOUNCED_BYTES) && !this.#hasRoom) this.#announce(chunk, start);
+      if (this.#needed > Math.max(size, ANNOUNCED_BYTES) && !this.#hasReservation) this.#announce(chunk, start);
       const larger = newCarry(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
       this.#carry = larger;
@@ -230,7 +232,7 @@ export abstract class ProtocolParser {
     const { subjectStart, subjectEnd } = this.messageLine;
     const [line, at] = this.#carried > 0 ? [this.#carry, 0] : [chunk, start];
     this.announce(line.subarray(at + subjectStart, at + subjectEnd), this.#needed);
-    // Room may have been granted after a wait. Other connections need it meanwhile.
+    // The reservation may have been granted after a wait. Other connections need it meanwhile.
     if (this.#paused) this.#memory?.release();
   }
 
@@ -240,15 +242,15 @@ export abstract class ProtocolParser {
     if (this.#paused) return size;
     const wanted = Math.min(size * CARRY_GROWTH, this.#needed);
     if (wanted <= LARGE_CARRY_BYTES) return wanted;
-    this.#hasRoom = this.#memory?.reserve(this.#needed) ?? true;
-    return this.#hasRoom ? wanted : size;
+    this.#hasReservation = this.#memory?.reserve(this.#needed) ?? true;
+    return this.#hasReservation ? wanted : size;
   }
 
   #releaseCarry(): void {
     if (this.#needed > LARGE_CARRY_BYTES) this.#memory?.release();
     this.#carried = 0;
     this.#needed = 0;
-    this.#hasRoom = false;
+    this.#hasReservation = false;
     if (this.#carry.length <= KEPT_CARRY_BYTES) return;
     if (this.#carry.length <= LARGE_CARRY_BYTES) spareCarry = this.#carry;
     this.#carry = NO_BYTES;

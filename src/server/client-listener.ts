@@ -20,8 +20,8 @@ const BACKLOG = 4096;
  */
 const GREETED_PER_TURN = 64;
 
-/** `hasRoom`: false if the client must be told that there are too many connections. */
-type SocketHandler = (socket: Socket, incoming: Omit<Incoming, 'connectionId'>, hasRoom: boolean) => void;
+/** `hasCapacity`: false if the client must be told that there are too many connections. */
+type SocketHandler = (socket: Socket, incoming: Omit<Incoming, 'connectionId'>, hasCapacity: boolean) => void;
 
 export interface ClientListenerOptions {
   readonly runtime: Runtime;
@@ -35,7 +35,7 @@ export interface ClientListenerOptions {
 
 interface WaitingSocket {
   readonly socket: Socket;
-  readonly hasRoom: boolean;
+  readonly hasCapacity: boolean;
 }
 
 export class ClientListener {
@@ -70,7 +70,7 @@ export class ClientListener {
         return;
       }
       this.#pendingConnections.add(socket);
-      this.#waiting.push({ socket, hasRoom: verdict === 'welcome' });
+      this.#waiting.push({ socket, hasCapacity: verdict === 'welcome' });
       this.#hasNewArrival = true;
       if (!this.#greeting) this.#greetSome();
     });
@@ -117,7 +117,7 @@ export class ClientListener {
     else this.#greeting = false;
   };
 
-  #greet({ socket: accepted, hasRoom }: WaitingSocket): void {
+  #greet({ socket: accepted, hasCapacity }: WaitingSocket): void {
     const { remoteAddress, remotePort } = accepted;
     if (accepted.destroyed || remoteAddress === undefined || remotePort === undefined) {
       accepted.destroy(); // The client has already disconnected, or was evicted.
@@ -129,6 +129,6 @@ export class ClientListener {
       this.#pendingConnections.add(socket);
     }
     const pendingSlot = this.#pendingConnections.slotOf(socket);
-    this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort, pendingSlot }, hasRoom);
+    this.#onSocket(socket, { host: remoteAddress.replace(/^::ffff:/, ''), port: remotePort, pendingSlot }, hasCapacity);
   }
 }

@@ -239,7 +239,7 @@ export class ClientSession implements OperationHandler {
         this.#refuse(ERR.maxSubscriptions, subject, ERR.maxSubscriptions);
         return;
       }
-      if (!this.subscriptions.hasRoomFor({ subject, queue, sid })) {
+      if (!this.subscriptions.hasCapacityFor({ subject, queue, sid })) {
         this.#refuse('Subscription Refused For Lack Of Memory', subject, ERR.maxSubscriptions);
         return;
       }

@@ -53,7 +53,7 @@ export class ConnectionSubscriptions {
   }
 
   /** False if the node is too short of memory for this subscription. */
-  hasRoomFor(settings: SubscriptionSettings): boolean {
+  hasCapacityFor(settings: SubscriptionSettings): boolean {
     const { kept, pressure, isShort } = this.#budget;
     if (!isShort) return true;
     return (

@@ -30,8 +30,8 @@ export const CHECKPOINT_INTERVAL_MS = 1_000;
 export const MIN_PAUSE_AFTER_CHANGE_MS = 1_000;
 /** Shortest time between two attempts. */
 export const MIN_PAUSE_MS = 2_000;
-/** Interval at which a full stream looks for room, and may end the pause of one of its sources. */
-export const ROOM_CHECK_MS = 100;
+/** Interval at which a full stream looks for free capacity, and may end the pause of one of its sources. */
+export const CAPACITY_CHECK_MS = 100;
 /** Additional pause for each consecutive failure. */
 export const FAILURE_PAUSE_MS = 10_000;
 export const MAX_FAILURE_PAUSE_MS = 2 * MINUTE_MS;
@@ -40,4 +40,4 @@ export const MIN_JITTER_MS = 100;
 export const JITTER_SPREAD_MS = 100;
 
 assertAscending({ ORIGIN_HEARTBEAT_MS, SUSPECT_MS, FLOW_STALL_MS, SILENCE_TIMEOUT_MS });
-assertAscending({ ROOM_CHECK_MS, MIN_PAUSE_AFTER_CHANGE_MS, MIN_PAUSE_MS, FAILURE_PAUSE_MS, MAX_FAILURE_PAUSE_MS });
+assertAscending({ CAPACITY_CHECK_MS, MIN_PAUSE_AFTER_CHANGE_MS, MIN_PAUSE_MS, FAILURE_PAUSE_MS, MAX_FAILURE_PAUSE_MS });

@@ -93,7 +93,7 @@ export class DiskSpace {
   }
 
   /** Bytes that can be written before space counts as low; negative if it is. */
-  get roomBytes(): number {
+  get availableBytes(): number {
     return this.#freeBytes - this.#lowWaterBytes;
   }
 
@@ -107,12 +107,12 @@ export class DiskSpace {
   }
 
   /** From now on, space also counts as low if it doesn't suffice to merge the tables of an index of this size. */
-  keepRoomFor(indexBytes: () => number): void {
+  keepSpaceFor(indexBytes: () => number): void {
     this.#indexBytes = indexBytes;
   }
 
   /** True if the index has enough space to write. */
-  async hasRoom(): Promise<boolean> {
+  async hasCapacity(): Promise<boolean> {
     if (this.#runtime.monotonicMs() - this.#lookedMs > SPACE_FRESH_MS) await this.#look();
     return this.#freeBytes >= INDEX_BYTES;
   }

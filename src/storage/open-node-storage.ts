@@ -203,7 +203,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
       storage?.giveUp(error);
     },
   });
-  space.keepRoomFor(() => disk.indexBytes);
+  space.keepSpaceFor(() => disk.indexBytes);
   try {
     storage = await NodeStorage.open({
       disk: cipher === undefined ? disk : new EncryptedDisk(disk, cipher),
@@ -257,21 +257,21 @@ async function openDisk(
   const copy = join(directory, INDEX_COPY_DIRECTORY);
   const database = await indexes.open(join(directory, DATABASE_DIRECTORY), { ...options, copy });
   const { isIntact, isRebuilt } = options;
-  const roomBytes = (): number => options.space.roomBytes;
+  const availableBytes = (): number => options.space.availableBytes;
   try {
     return await LoggedDisk.open({
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
       runtime,
       wait: options.wait,
       rota,
-      roomBytes,
+      availableBytes,
       segmentBytes: options.space.segmentBytes,
       database,
       copy: new IndexCopy({
         files,
         database,
         directory: copy,
-        roomBytes,
+        availableBytes,
         logger,
         isIntact,
         isRebuilt,

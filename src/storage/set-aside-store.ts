@@ -59,7 +59,7 @@ export class SetAsideStore {
   }
 
   /** Bytes that can be added before the node would refuse publishes. Negative if it does already. */
-  get roomBytes(): number {
+  get availableBytes(): number {
     const { space } = this.#storage;
     if (space === undefined) return Number.MAX_SAFE_INTEGER;
     return Math.floor(space.freeBytes - spaceMarks(space.totalBytes).lowWaterBytes);
@@ -185,7 +185,7 @@ export class SetAsideStore {
   async #putChunks(group: GroupId, content: AsyncIterable<Buffer>): Promise<{ chunks: number; bytes: number }> {
     const size = { chunks: 0, bytes: 0 };
     for await (const piece of content) {
-      if (piece.length > this.roomBytes) throw new Error('the disk is too full to set messages aside');
+      if (piece.length > this.availableBytes) throw new Error('the disk is too full to set messages aside');
       const batch = this.#storage.begin();
       for (let at = 0; at < piece.length; at += CHUNK_BYTES) {
         const body = piece.subarray(at, at + CHUNK_BYTES);

@@ -10,7 +10,7 @@ import type { IndexDatabase } from './log/value-index.ts';
 export interface IndexDatabases {
   /**
    * Opens the database. `onDamaged` is called whenever a later call finds damage. `copy` is the directory of
-   * `IndexDatabase.copyTo`, which is removed if a write fails for lack of room.
+   * `IndexDatabase.copyTo`, which is removed if a write fails for lack of space.
    * @throws {StorageError} INDEX_DAMAGED, also if the database is missing although `create` is false, or exists
    * although it is true; STORAGE_OPEN if another process uses the database
    */

@@ -33,7 +33,7 @@ export const PEER_COUNTERS_MS = 2 * HEARTBEAT_MS;
 export const UPKEEP_REVIEW_MS = 1000;
 /** After an erasure the log pauses for a multiple of its duration, up to this time. */
 export const MAX_ERASE_PAUSE_MS = 15_000;
-/** Interval in which the tables are verified that LevelDB has merged. They take room until then. */
+/** Interval in which the tables are verified that LevelDB has merged. They take space until then. */
 export const MERGE_CHECK_MS = 1000;
 /** A reader turns to another replica after this time. The wait in a queue that moves does not count. */
 export const READ_TIMEOUT_MS = 10_000;

@@ -200,7 +200,7 @@ export class Performer {
     { name, batch }: { readonly name: string; readonly batch: number },
     consumer: ConsumerView | undefined,
   ): Promise<unknown> {
-    const most = Math.min(batch, consumer === undefined ? 0 : roomOf(consumer));
+    const most = Math.min(batch, consumer === undefined ? 0 : capacityOf(consumer));
     if (most <= 0) return SKIPPED;
     const subject = `$JS.API.CONSUMER.MSG.NEXT.${this.session.stream}.${name}`;
     return this.#received(
@@ -215,7 +215,7 @@ export class Performer {
     if (consumer === undefined || subject === undefined || consumer.config.ack_policy === 'none') return SKIPPED;
     // A negative ack is not stored, so its message must be pulled before anything disturbs the servers.
     const pulls = as === 'again' || as === 'next';
-    if (pulls && (roomOf(consumer) <= 0 || consumer.paused === true)) return SKIPPED;
+    if (pulls && (capacityOf(consumer) <= 0 || consumer.paused === true)) return SKIPPED;
     if (as === 'next') {
       const replies = await this.session.request(subject, '+NXT {"batch":1,"no_wait":true}');
       // This ack has no confirmation. It raises the floor to its own delivery, but a removal of the message before the
@@ -243,7 +243,7 @@ export class Performer {
 }
 
 /** Messages that the consumer may still deliver without an ack. A `no_wait` request for more would not end. */
-function roomOf({ config, num_ack_pending: pending }: ConsumerView): number {
+function capacityOf({ config, num_ack_pending: pending }: ConsumerView): number {
   const limit = config.max_ack_pending ?? 0;
   return limit > 0 && config.ack_policy !== 'none' ? limit - pending : Infinity;
 }

@@ -16,24 +16,24 @@ test('a full stream is handed to a member with free space, at most once per inte
   let members = ['n2', 'n3'] as NodeId[];
   const handover = new StreamHandover({
     runtime: new SimulatedRuntime(time, new Random(1)),
-    membersWithRoom: () => members,
+    membersWithCapacity: () => members,
     transfer: (group, to) => {
       asked.push(`${group} to ${to}`);
       return Promise.resolve(to === 'n3');
     },
   });
-  assert.ok(handover.seekRoom(ONE, 'file'), 'its publishes wait');
-  assert.ok(handover.seekRoom(ONE, 'file'), 'they go on waiting while it is under way');
+  assert.ok(handover.seekCapacity(ONE, 'file'), 'its publishes wait');
+  assert.ok(handover.seekCapacity(ONE, 'file'), 'they go on waiting while it is under way');
   await promisesSettled();
   assert.deepEqual(asked, ['1 to n2', '1 to n3']);
-  assert.equal(handover.seekRoom(ONE, 'file'), false, 'it came back at once: the others are no better off');
+  assert.equal(handover.seekCapacity(ONE, 'file'), false, 'it came back at once: the others are no better off');
 
   await time.run(60_000);
-  assert.ok(handover.seekRoom(ONE, 'file'));
+  assert.ok(handover.seekCapacity(ONE, 'file'));
   await promisesSettled();
   members = [];
-  assert.equal(handover.seekRoom(TWO, 'file'), false);
+  assert.equal(handover.seekCapacity(TWO, 'file'), false);
   await time.run(60_000);
-  assert.equal(handover.seekRoom(TWO, 'file'), false);
+  assert.equal(handover.seekCapacity(TWO, 'file'), false);
   assert.equal(asked.length, 4);
 });

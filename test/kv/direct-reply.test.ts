@@ -84,7 +84,7 @@ test('earlier replies stay unchanged while more are written, whatever their size
   const runs: Buffer[] = [];
   for (const [i, payload] of payloads.entries()) {
     const message = stored(i + 1, {}, payload);
-    if (!writer.hasRoomFor(message)) {
+    if (!writer.hasCapacityFor(message)) {
       runs.push(writer.buffer.subarray(0, writer.end));
       writer.renew(message);
     }

@@ -213,7 +213,7 @@ const OF_WORKERS: readonly Incident[] = [
   },
 ];
 
-const OF_ROOM: readonly Incident[] = [
+const OF_CAPACITY: readonly Incident[] = [
   {
     title: 'another program fills the disk',
     fires: ['StorageFull', 'DiskAlmostFull', 'PublishesRefused'],
@@ -590,4 +590,4 @@ const OF_CLIENTS: readonly Incident[] = [
   },
 ];
 
-export const INCIDENTS: readonly Incident[] = [...OF_WORKERS, ...OF_ROOM, ...OF_NODES, ...OF_COPIES, ...OF_CLIENTS];
+export const INCIDENTS: readonly Incident[] = [...OF_WORKERS, ...OF_CAPACITY, ...OF_NODES, ...OF_COPIES, ...OF_CLIENTS];

@@ -14,8 +14,8 @@ async function isLow(mebibytes: { readonly free: number; readonly index: number 
     runtime: new SystemRuntime(),
     logger: silentLogger,
   });
-  space.keepRoomFor(() => mebibytes.index * MIB);
-  await space.hasRoom();
+  space.keepSpaceFor(() => mebibytes.index * MIB);
+  await space.hasCapacity();
   return space.isLow;
 }
 

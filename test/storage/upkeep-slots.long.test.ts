@@ -38,7 +38,7 @@ async function waitingDisk({ mock }: TestContext): Promise<WaitingDisk> {
   const flushed = mock.method(database, 'flush').mock;
   const layout = { databaseMark: 77, mayBeLarge: holdsRecords, segmentBytes: SEGMENT_BYTES };
   const room = { bytes: Infinity };
-  const disk = await LoggedDisk.open({ files, database, runtime, rota, roomBytes: () => room.bytes, ...layout });
+  const disk = await LoggedDisk.open({ files, database, runtime, rota, availableBytes: () => room.bytes, ...layout });
   await disk.startUpkeep();
   const load: WaitingDisk['load'] = async ({ bytes, ms }) => {
     for (let left = ms; left > 0; left -= STEP_MS) {

@@ -376,7 +376,7 @@ test('on a full disk, publishes are refused, but deletes and purges still work',
     {
       gate: {
         isShortOfMemory: () => false,
-        shortage: () => (room ? undefined : { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 }),
+        shortage: () => (room ? undefined : { kind: 'refused', error: INSUFFICIENT_RESOURCES, availableBytes: 0 }),
         holds: () => undefined,
       },
     },

@@ -114,9 +114,11 @@ class Bucket {
       isShortOfMemory: () => false,
       holds: (bytes) => void (this.heldBytes = bytes),
       shortage: (bytes) => {
-        const [roomBytes, { refusesRemovals }] = [this.accountBytes - this.heldBytes, this];
+        const [availableBytes, { refusesRemovals }] = [this.accountBytes - this.heldBytes, this];
         const error = ACCOUNT_RESOURCES_EXCEEDED;
-        return bytes > 0 && bytes > roomBytes ? { kind: 'refused', error, roomBytes, refusesRemovals } : undefined;
+        return bytes > 0 && bytes > availableBytes
+          ? { kind: 'refused', error, availableBytes, refusesRemovals }
+          : undefined;
       },
     };
   }

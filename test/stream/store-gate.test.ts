@@ -14,14 +14,14 @@ interface Node extends Fixture {
   readonly held: () => number;
 }
 
-async function onNode(roomBytes: number, config: Partial<StreamConfig> = {}): Promise<Node> {
+async function onNode(availableBytes: number, config: Partial<StreamConfig> = {}): Promise<Node> {
   let held = 0;
   const gate = {
     isShortOfMemory: () => false,
     shortage: (bytes: number) => {
-      const left = roomBytes - held;
+      const left = availableBytes - held;
       return bytes > 0 && bytes > left
-        ? ({ kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: left } as const)
+        ? ({ kind: 'refused', error: INSUFFICIENT_RESOURCES, availableBytes: left } as const)
         : undefined;
     },
     holds: (bytes: number) => {

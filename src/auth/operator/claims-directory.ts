@@ -70,7 +70,7 @@ export class ClaimsDirectory {
     return this.#deleted.get(account) === jwt;
   }
 
-  hasRoomFor(account: string): boolean {
+  hasCapacityFor(account: string): boolean {
     return this.#limit <= 0 || this.#jwts.size < this.#limit || this.#jwts.has(account);
   }
 

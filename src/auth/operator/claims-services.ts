@@ -121,7 +121,7 @@ export class ClaimsServices {
     if (isNew && kind === 'cache' && account !== systemAccount)
       return { account, done: 'jwt update skipped, the account is not in use here' };
     if (isNew && kind === undefined) return failed('the account is not known here');
-    if (isNew && store.directory?.hasRoomFor(account) === false) return failed(STORE_FULL);
+    if (isNew && store.directory?.hasCapacityFor(account) === false) return failed(STORE_FULL);
     // Only the answer waits for the disk. A revocation must not.
     accounts.put(jwt);
     const problem = await store.keep(account, jwt);

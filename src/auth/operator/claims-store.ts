@@ -70,7 +70,7 @@ export class ClaimsStore {
   async keep(account: string, jwt: string): Promise<string | undefined> {
     const { directory, directoryOptions: options } = this;
     if (directory === undefined || options === undefined) return undefined;
-    if (!directory.hasRoomFor(account)) return STORE_FULL;
+    if (!directory.hasCapacityFor(account)) return STORE_FULL;
     const written = directory.save(account, jwt);
     if (options.kind === 'cache') makeRoom(directory, options.limit);
     return (await written) ? undefined : NOT_WRITTEN;

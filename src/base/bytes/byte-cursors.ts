@@ -31,28 +31,28 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    this.#length = this.#withRoom(1).writeUInt8(value, this.#length);
+    this.#length = this.#withCapacity(1).writeUInt8(value, this.#length);
     return this;
   }
 
   u16(value: number): this {
-    this.#length = this.#withRoom(2).writeUInt16BE(value, this.#length);
+    this.#length = this.#withCapacity(2).writeUInt16BE(value, this.#length);
     return this;
   }
 
   u32(value: number): this {
-    this.#length = this.#withRoom(4).writeUInt32BE(value, this.#length);
+    this.#length = this.#withCapacity(4).writeUInt32BE(value, this.#length);
     return this;
   }
 
   f64(value: number): this {
-    this.#length = this.#withRoom(8).writeDoubleBE(value, this.#length);
+    this.#length = this.#withCapacity(8).writeDoubleBE(value, this.#length);
     return this;
   }
 
   /** Writes a safe integer that is not negative. */
   varint(value: number): this {
-    this.#length = writeVarint(this.#withRoom(SAFE_VARINT_BYTES), this.#length, value);
+    this.#length = writeVarint(this.#withCapacity(SAFE_VARINT_BYTES), this.#length, value);
     return this;
   }
 
@@ -71,7 +71,7 @@ export class ByteWriter {
   sizedText(value: string): this {
     const bytes = Buffer.byteLength(value);
     this.varint(bytes);
-    this.#length += this.#withRoom(bytes).write(value, this.#length);
+    this.#length += this.#withCapacity(bytes).write(value, this.#length);
     return this;
   }
 
@@ -82,7 +82,7 @@ export class ByteWriter {
 
   /** Copies `value`, without its length. */
   bytes(value: Buffer): this {
-    this.#length += value.copy(this.#withRoom(value.length), this.#length);
+    this.#length += value.copy(this.#withCapacity(value.length), this.#length);
     return this;
   }
 
@@ -101,7 +101,7 @@ export class ByteWriter {
     this.#length = 0;
   }
 
-  #withRoom(bytes: number): Buffer {
+  #withCapacity(bytes: number): Buffer {
     const needed = this.#length + bytes;
     if (needed > this.#buffer.length) this.#buffer = enlarged(this.#buffer, this.#length, needed);
     return this.#buffer;

@@ -17,7 +17,7 @@ export class Semaphore {
    * if that is more than `atOnce`.
    */
   async run<T>(task: () => Promise<T>, weight = 1): Promise<T> {
-    if (this.#hasRoomFor(weight) && this.#waiting.first === undefined) {
+    if (this.#hasCapacityFor(weight) && this.#waiting.first === undefined) {
       this.#running += weight;
     } else {
       await new Promise<void>((start) => {
@@ -36,12 +36,12 @@ export class Semaphore {
     return this.#running === 0;
   }
 
-  #hasRoomFor(weight: number): boolean {
+  #hasCapacityFor(weight: number): boolean {
     return this.#running === 0 || this.#running + weight <= this.atOnce;
   }
 
   #startWaiting(): void {
-    while (this.#waiting.first !== undefined && this.#hasRoomFor(this.#waiting.first.weight)) {
+    while (this.#waiting.first !== undefined && this.#hasCapacityFor(this.#waiting.first.weight)) {
       const { weight, start } = this.#waiting.shift()!;
       this.#running += weight;
       start();

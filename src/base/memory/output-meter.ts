@@ -38,6 +38,6 @@ export class OutputMeter {
 
   #outgrows(share: MemoryShare, beforeBytes: number): boolean {
     const addedBytes = share.heldBytes - beforeBytes;
-    return addedBytes > this.#allowedBytes && !share.hasRoomFor(addedBytes);
+    return addedBytes > this.#allowedBytes && !share.hasCapacityFor(addedBytes);
   }
 }

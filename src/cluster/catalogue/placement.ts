@@ -55,11 +55,12 @@ type Cause = 'offline' | 'exclude' | 'storage' | 'unique' | 'misc' | 'disabled' 
 /** A node with this tag gets no streams. */
 const NO_JETSTREAM_TAG = '!jetstream';
 /**
- * Free room is compared in steps of this fraction of the largest one. Otherwise one node would get all small streams.
+ * Free capacity is compared in steps of this fraction of the largest one. Otherwise one node would get all small
+ * streams.
  */
-const ROOM_STEPS = 32;
+const CAPACITY_STEPS = 32;
 const ALMOST_FULL_SHARE = 1 / 8;
-/** Little room, whatever the limit: a node that starts on an almost full disk gets a small one. */
+/** Little free capacity, whatever the limit: a node that starts on an almost full disk gets a small one. */
 const ALMOST_FULL_BYTES = 1024 ** 3;
 
 /**
@@ -95,7 +96,7 @@ function obstacle(candidate: Candidate, request: PlacementRequest, rules: Placem
   if (candidate.tags.includes(NO_JETSTREAM_TAG)) return 'exclude';
   if (!candidate.jetstream) return 'disabled';
   if (!request.tags.every((tag) => hasTag(candidate, tag))) return 'tags';
-  // A node that holds the stream already has the necessary room.
+  // A node that holds the stream already has the necessary capacity.
   if (request.keep.includes(candidate.node)) return undefined;
   if (request.maxBytes > (candidate.availableBytes ?? Infinity)) return 'storage';
   if (candidate.isShortOfMemory === true) return 'storage';
@@ -105,11 +106,11 @@ function obstacle(candidate: Candidate, request: PlacementRequest, rules: Placem
 
 function inOrder({ keep, replicas }: PlacementRequest, fitting: readonly Candidate[]): Candidate[] {
   const maxAvailable = Math.max(1, ...fitting.map(({ availableBytes }) => availableBytes ?? 0));
-  const room = ({ availableBytes }: Candidate): number =>
-    Math.round(((availableBytes ?? maxAvailable) / maxAvailable) * ROOM_STEPS);
+  const capacity = ({ availableBytes }: Candidate): number =>
+    Math.round(((availableBytes ?? maxAvailable) / maxAvailable) * CAPACITY_STEPS);
   const byLoad = (a: Candidate, b: Candidate): number => {
     if (replicas > 1 && a.replicated !== b.replicated) return a.replicated - b.replicated;
-    return room(b) - room(a) || a.held - b.held || byName(a, b);
+    return capacity(b) - capacity(a) || a.held - b.held || byName(a, b);
   };
   // Sickness passes, but a replica stays.
   const rank = (one: Candidate): number => Math.max(one.grade ?? 0, isAlmostFull(one, maxAvailable) ? GRADES.full : 0);
@@ -122,7 +123,7 @@ function inOrder({ keep, replicas }: PlacementRequest, fitting: readonly Candida
   return [...kept, ...online, ...others.filter((one) => !one.online).sort(byLoad)];
 }
 
-/** True if the node has little room for its own size, and another has far more. */
+/** True if the node has little free capacity for its own size, and another has far more. */
 function isAlmostFull({ availableBytes = Infinity, limitBytes = 0 }: Candidate, maxAvailable: number): boolean {
   const hasLittle = availableBytes <= Math.max(limitBytes * ALMOST_FULL_SHARE, ALMOST_FULL_BYTES);
   return hasLittle && availableBytes <= maxAvailable * ALMOST_FULL_SHARE;

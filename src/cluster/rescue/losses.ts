@@ -28,7 +28,7 @@ export interface Loss extends RescueLoss {
   /** See `Weighing.cutAfter`. */
   readonly cutAfter?: number;
   readonly bytes: number;
-  readonly roomBytes: number;
+  readonly availableBytes: number;
   readonly overdrawnBytes: number;
 }
 
@@ -111,13 +111,13 @@ async function lossOfRival({ group, node, best }: Rivalry, ask: AskPatiently): P
 }
 
 /** `alternative`: the end of the advice, for an operator who can't make room. @throws {RescueObstacle} */
-export function checkRoom(losses: readonly Loss[], alternative = ', and then run "millrace server rescue"'): void {
-  for (const { node, roomBytes, overdrawnBytes } of losses.filter(({ bytes }) => bytes > 0)) {
+export function checkCapacity(losses: readonly Loss[], alternative = ', and then run "millrace server rescue"'): void {
+  for (const { node, availableBytes, overdrawnBytes } of losses.filter(({ bytes }) => bytes > 0)) {
     const own = losses.filter((loss) => loss.node === node);
     const bytes = own.reduce((sum, loss) => sum + loss.bytes, overdrawnBytes);
-    if (bytes <= roomBytes) continue;
+    if (bytes <= availableBytes) continue;
     throw new RescueObstacle(
-      `${node} lacks ${bytes - roomBytes} bytes to set aside messages of another history: free them or enlarge its ` +
+      `${node} lacks ${bytes - availableBytes} bytes to set aside messages of another history: free them or enlarge its ` +
         `volume, or stop ${node} to keep its disk as it is${alternative}`,
     );
   }
@@ -138,7 +138,7 @@ export async function setAside(losses: readonly Loss[], ask: AskPatiently): Prom
 /** For a node that gives up its history outside a rescue. @throws {RescueObstacle} */
 export async function setAsideRival(rivalry: Rivalry, ask: AskPatiently): Promise<void> {
   const losses = [await lossOfRival(rivalry, ask)];
-  checkRoom(losses, ', and let a new node take its place');
+  checkCapacity(losses, ', and let a new node take its place');
   await setAside(losses, ask);
 }
 

@@ -19,7 +19,7 @@ import { RESCUE_STALL_TIMEOUT_MS, RESCUE_POLL_MS } from '../time-limits.ts';
 import { compareEnds, diagnose, type Diagnosis, needsNoOperator } from './diagnosis.ts';
 import {
   type AskPatiently,
-  checkRoom,
+  checkCapacity,
   type Loss,
   lossesOfCutLogs,
   lossesOfOrphans,
@@ -172,7 +172,7 @@ export class RescueRun {
   }
 
   async #setAside(losses: readonly Loss[]): Promise<void> {
-    checkRoom(losses);
+    checkCapacity(losses);
     this.losses.push(...(await setAside(losses, this.#options.askPatiently)));
   }
 

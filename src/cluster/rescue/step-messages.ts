@@ -87,7 +87,7 @@ export interface Weight {
   readonly unshared: number;
   readonly bytes: number;
   /** The space that the node has for setting messages aside. */
-  readonly roomBytes: number;
+  readonly availableBytes: number;
   /** The space that must be freed before there is any room. */
   readonly overdrawnBytes: number;
 }

@@ -30,7 +30,7 @@ export function isSourcing(config: { readonly direct: boolean; readonly sourcing
 export function checkSharing(config: ConsumerConfig, context: ConsumerContext): ApiError | undefined {
   return (
     checkNameLength(config.durableName) ??
-    checkRoom(config, context) ??
+    checkCapacity(config, context) ??
     checkWorkqueue(config, context) ??
     checkNameLength(config.name)
   );
@@ -57,7 +57,7 @@ export function overlapRefusal({ filterSubjects }: ConsumerConfig, others: Other
   return filterSubjects.length === 0 ? WORKQUEUE_UNFILTERED_NOT_UNIQUE : WORKQUEUE_FILTER_NOT_UNIQUE;
 }
 
-function checkRoom(
+function checkCapacity(
   config: ConsumerConfig,
   { stream, others, existing, accountMaxConsumers, tierReplicas }: ConsumerContext,
 ): ApiError | undefined {

@@ -82,9 +82,9 @@ function withoutEffect(headers: readonly Header[]): string[] {
   });
 }
 
-/** Drops the longest lines until the others fit into `roomBytes`, and adds a header with their number. */
-function fitting(lines: readonly string[], roomBytes: number): readonly string[] {
-  let excessBytes = bytesOf(lines) - roomBytes;
+/** Drops the longest lines until the others fit into `availableBytes`, and adds a header with their number. */
+function fitting(lines: readonly string[], availableBytes: number): readonly string[] {
+  let excessBytes = bytesOf(lines) - availableBytes;
   if (excessBytes <= 0) return lines;
   const dropped = new Set<number>();
   for (const [at, line] of [...lines.entries()].sort(([, a], [, b]) => b.length - a.length)) {

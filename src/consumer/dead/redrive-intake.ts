@@ -4,7 +4,7 @@
 import {
   encodeMessage,
   transformOf,
-  type Room,
+  type Capacity,
   type StreamInstance,
   type SubmissionOutcome,
 } from '../../stream/index.ts';
@@ -56,7 +56,7 @@ async function storeMissing(
     isTransformed ||
     consumers.registry.needs(Buffer.from(subject), 0, Buffer.byteLength(subject));
   const missing = jobs.filter((job) => consumers.registry.redrives.stateOf(job.id) !== 'stored' && isWanted(job));
-  const excess = await stream.query((index) => excessOf(stream, index.freeRoom(), missing, isPublish));
+  const excess = await stream.query((index) => excessOf(stream, index.freeCapacity(), missing, isPublish));
   if (stream.status.term !== term) return undefined;
   const fitting = missing.filter((job) => !excess.has(job));
   const outcome = fitting.length === 0 ? undefined : await submit(stream, fitting, isPublish);
@@ -72,13 +72,18 @@ async function storeMissing(
 }
 
 /** Returns the jobs for which the stream has no room, each with the limit that it exceeds. */
-function excessOf(stream: StreamInstance, room: Room, jobs: readonly Job[], isPublish: boolean): Map<Job, string> {
+function excessOf(
+  stream: StreamInstance,
+  capacity: Capacity,
+  jobs: readonly Job[],
+  isPublish: boolean,
+): Map<Job, string> {
   const transform = isPublish ? transformOf(stream.config.subjectTransform, () => stream.runtime.random()) : undefined;
   const excess = new Map<Job, string>();
   for (const job of jobs) {
     const given = Buffer.from(job.subject);
     const length = transform?.apply(given, 0, given.length) ?? -1;
-    const limit = room.take({ ...job, subject: length < 0 ? given : transform!.output.subarray(0, length) });
+    const limit = capacity.take({ ...job, subject: length < 0 ? given : transform!.output.subarray(0, length) });
     if (limit !== undefined) excess.set(job, limit);
   }
   return excess;

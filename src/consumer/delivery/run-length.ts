@@ -104,8 +104,8 @@ export function runLength(
   const { push, order, denials, earlyAcks } = dispatcher;
   const forClient =
     request === undefined
-      ? push!.roomForRun(MAX_RUN_BYTES, dispatcher.delivery.reply.length)
-      : pulls.roomForRun(request, dispatcher.nowMs);
+      ? push!.capacityForRun(MAX_RUN_BYTES, dispatcher.delivery.reply.length)
+      : pulls.capacityForRun(request, dispatcher.nowMs);
   if (forClient <= 1) return 1;
   const isPlain =
     (jobs ?? order ?? denials) === undefined &&
@@ -117,5 +117,5 @@ export function runLength(
     dispatcher.sendsAsStored &&
     (request ?? push)?.target.takesRuns === true &&
     allowsRuns(config);
-  return isPlain ? Math.min(MAX_RUN_MESSAGES, ledger.room, forClient) : 1;
+  return isPlain ? Math.min(MAX_RUN_MESSAGES, ledger.capacity, forClient) : 1;
 }

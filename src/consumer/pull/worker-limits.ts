@@ -80,7 +80,7 @@ export class WorkerLimits {
   }
 
   /** Number of messages that a request can still get before its worker answers. */
-  roomFor(request: WaitingPull): number {
+  capacityFor(request: WaitingPull): number {
     if (this.judge(request) === 'full') return 0;
     const maxPerWorker = this.#ledger.state.config.jobs?.maxPerWorker ?? Infinity;
     return Math.min(request.remaining, Math.max(0, maxPerWorker - this.#heldBy(request.worker)));

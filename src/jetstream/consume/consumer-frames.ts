@@ -68,7 +68,7 @@ export function copyParts(parts: ForwardedParts, headers?: string): ForwardedPar
   return copy;
 }
 
-/** Returns room for a message whose parts have these sizes. */
+/** Returns a buffer for a message whose parts have these sizes. */
 function newParts(subject: number, reply: number, headers: number, payload: number): ForwardedParts {
   const replyEnd = subject + reply;
   const headersEnd = replyEnd + headers;

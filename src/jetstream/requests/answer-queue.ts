@@ -47,8 +47,8 @@ export class AnswerQueue {
   readonly #waiting = new FairQueue<AnswerReceiver['key'], Waiting>();
   #isPolling = false;
   #isReviewDue = false;
-  /** True if the next request waits for room. Smaller ones must not overtake it, or it might never get any. */
-  #lacksRoom = false;
+  /** True if the next request waits for capacity. Smaller ones must not overtake it, or it might never get any. */
+  #lacksCapacity = false;
 
   constructor(share: MemoryShare, runtime: Runtime) {
     this.#share = share;
@@ -58,7 +58,7 @@ export class AnswerQueue {
   /** Runs `answer` when `bytes` are reserved for it: at once if there is room. */
   async run<T>(receiver: AnswerReceiver, bytes: number, answer: (isLate: boolean) => Promise<T>): Promise<T> {
     const lateMs = this.#runtime.monotonicMs() + ABANDONED_MS;
-    const mayStart = !this.#lacksRoom && !this.#waiting.has(receiver.key) && this.#share.hasRoomFor(bytes);
+    const mayStart = !this.#lacksCapacity && !this.#waiting.has(receiver.key) && this.#share.hasCapacityFor(bytes);
     if (mayStart && !receiver.mustWait()) this.#share.reserve(bytes);
     else await this.#wait(receiver, bytes);
     try {
@@ -97,11 +97,11 @@ export class AnswerQueue {
   }
 
   #startWaiting(): void {
-    this.#lacksRoom = false;
+    this.#lacksCapacity = false;
     for (const { receiver, bytes, start } of this.#waiting.firstItems()) {
       if (receiver.mustWait()) continue;
-      this.#lacksRoom = !this.#share.hasRoomFor(bytes);
-      if (this.#lacksRoom) return;
+      this.#lacksCapacity = !this.#share.hasCapacityFor(bytes);
+      if (this.#lacksCapacity) return;
       this.#waiting.shift(receiver.key);
       this.#share.reserve(bytes);
       start();

@@ -15,7 +15,7 @@ import { CLEANING_WAIT_MS } from '../time-limits.ts';
 import type { AccountQuotas } from './account-quotas.ts';
 import type { Storage, StoreTotals } from './store-totals.ts';
 
-const NO_MEMORY = { kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes: 0 } as const;
+const NO_MEMORY = { kind: 'refused', error: INSUFFICIENT_RESOURCES, availableBytes: 0 } as const;
 const NO_MEMORY_FOR_LOG: Shortage = { ...NO_MEMORY, refusesRemovals: true };
 const WAIT: Shortage = { kind: 'moving' };
 /** An MQTT device must write its session's record before it can take the messages that fill the store. */
@@ -45,7 +45,7 @@ export class StoreLimits {
 
   /** True if this node stores no further messages of this kind. */
   isFull(storage: Storage): boolean {
-    return this.#isLow(storage) || this.#roomBytes(storage) <= 0;
+    return this.#isLow(storage) || this.#availableBytes(storage) <= 0;
   }
 
   /** The limits for one stream. They apply while this node leads it. */
@@ -57,8 +57,8 @@ export class StoreLimits {
     readonly replicas: () => number;
     readonly hasMaxBytes: () => boolean;
     readonly isLedHere: () => boolean;
-    /** Returns true if another member with room is about to lead the stream. */
-    readonly seekRoom: () => boolean;
+    /** Returns true if another member with free capacity is about to lead the stream. */
+    readonly seekCapacity: () => boolean;
   }): StoreGate {
     const { account, group, storage } = stream;
     const { pressureOf, quotas } = this.#options;
@@ -84,12 +84,12 @@ export class StoreLimits {
         const isLow = this.#isLow(storage);
         // A stream at its limit may have filled the disk with removed messages, faster than they are cleaned away.
         if (isLow && (bytes === 0 || stream.hasMaxBytes()) && this.#lowForMs() < CLEANING_WAIT_MS) return WAIT;
-        const roomBytes = isLow ? 0 : this.#roomBytes(storage);
+        const availableBytes = isLow ? 0 : this.#availableBytes(storage);
         // A stream that removes as much as it stores needs no additional room.
-        if (isLow || (bytes > 0 && bytes > roomBytes)) {
-          if (stream.seekRoom()) return WAIT;
+        if (isLow || (bytes > 0 && bytes > availableBytes)) {
+          if (stream.seekCapacity()) return WAIT;
           // A removal takes disk space at once, and frees it only later.
-          return withGrace({ kind: 'refused', error: INSUFFICIENT_RESOURCES, roomBytes, refusesRemovals: isLow });
+          return withGrace({ kind: 'refused', error: INSUFFICIENT_RESOURCES, availableBytes, refusesRemovals: isLow });
         }
         return withGrace(
           quotas.shortage(account, storage, {
@@ -113,7 +113,7 @@ export class StoreLimits {
     return this.#options.runtime.monotonicMs() - this.#lowSinceMs!;
   }
 
-  #roomBytes(storage: Storage): number {
+  #availableBytes(storage: Storage): number {
     const { totals, serverLimits, hasFileLimit } = this.#options;
     const maxFileBytes = hasFileLimit ? serverLimits.maxFileBytes : Infinity;
     return (storage === 'file' ? maxFileBytes : serverLimits.maxMemoryBytes) - totals.held(storage);

@@ -9,7 +9,7 @@ import type { Storage } from './store-totals.ts';
 export interface StreamHandoverOptions {
   readonly runtime: Runtime;
   /** Connected members of the stream that accept messages, as far as this node knows. */
-  readonly membersWithRoom: (group: GroupId, storage: Storage) => readonly NodeId[];
+  readonly membersWithCapacity: (group: GroupId, storage: Storage) => readonly NodeId[];
   /** Resolves with true if the member now leads the stream. */
   readonly transfer: (group: GroupId, to: NodeId) => Promise<boolean>;
 }
@@ -31,11 +31,11 @@ export class StreamHandover {
   /**
    * Returns true if another member is about to lead the stream, and false if none has room or the last attempt failed.
    */
-  seekRoom(group: GroupId, storage: Storage): boolean {
+  seekCapacity(group: GroupId, storage: Storage): boolean {
     const nowMs = this.#options.runtime.monotonicMs();
     const last = this.#attempts.get(group);
     if (last !== undefined && nowMs < last.untilMs) return last.isUnderWay;
-    const targets = this.#options.membersWithRoom(group, storage);
+    const targets = this.#options.membersWithCapacity(group, storage);
     const attempt = { isUnderWay: targets.length > 0, untilMs: nowMs + HANDOVER_TIMEOUT_MS };
     this.#attempts.set(group, attempt);
     if (targets.length > 0) void this.#run(group, targets, attempt);

@@ -64,7 +64,7 @@ export function storeEnding(error: StoreError, isAccepted: boolean): Ending {
   if (error instanceof HashTaken) return { code: REASON.invalidClientId, reason: 'Protocol Violation', why: message };
   if (error instanceof ForeignSession) return endingOf('Authentication Failure', message);
   const ending = { reason: 'JetStream Failure', why: `connection closed: ${message}` } as const;
-  if (code === API_CODE.storeFailed || error.lacksRoom) return { ...ending, code: REASON.quotaExceeded };
+  if (code === API_CODE.storeFailed || error.lacksCapacity) return { ...ending, code: REASON.quotaExceeded };
   if (!isAccepted) return { ...ending, code: REASON.unavailable };
   return { ...ending, code: isPassing ? REASON.busy : REASON.implementationSpecific };
 }

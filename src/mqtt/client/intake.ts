@@ -353,7 +353,7 @@ export class Intake {
   #acknowledge(): void {
     for (const { type, id, reason, outcome } of this.#batch) {
       const failure = outcome?.failure;
-      const isFull = failure?.code === API_CODE.storeFailed || failure?.lacksRoom === true;
+      const isFull = failure?.code === API_CODE.storeFailed || failure?.lacksCapacity === true;
       if (this.#device.closed) break;
       if (failure === undefined) this.#device.output.ack(type, id, reason);
       else this.#refuse(type, id, failure, isFull ? REASON.quotaExceeded : REASON.implementationSpecific);
@@ -384,7 +384,7 @@ export class Intake {
 
   /** Answers a PUBREL. False: its message is still held. */
   #completes(id: number, outcome: ReleaseOutcome | undefined): boolean {
-    if (outcome === undefined || (outcome instanceof StoreError && outcome.lacksRoom)) return false;
+    if (outcome === undefined || (outcome instanceof StoreError && outcome.lacksCapacity)) return false;
     // PUBCOMP has no other code for a failure.
     if (outcome instanceof StoreError) this.#refuse(PUBCOMP, id, outcome, REASON.idNotFound);
     else if (!this.#device.closed) this.#device.output.ack(PUBCOMP, id, outcome);

@@ -173,14 +173,14 @@ export class LiveSession implements IntakeSession {
   #plan(requests: readonly FilterRequest[]): SubscribePlan {
     const before = this.claim.record.filters;
     const byText = new Map(before.map((filter) => [filter.filter, filter]));
-    const room = this.#roomBeside(before);
+    const capacity = this.#capacityBeside(before);
     const start = this.claim.record.hasConsumer ? NOT_YET : 0;
     const wantRetained: Filter[] = [];
     const reasons = requests.map((request) => {
       const former = byText.get(request.filter);
       const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : start);
       if (typeof filter === 'number') return filter;
-      if (former === undefined && !room.take(filter))
+      if (former === undefined && !capacity.take(filter))
         return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
       if (former === undefined || !hasSameSettings(former, filter)) byText.set(filter.filter, filter);
       const isWanted = request.sendRetained === 'always' || (request.sendRetained === 'ifNew' && former === undefined);
@@ -366,7 +366,7 @@ export class LiveSession implements IntakeSession {
   }
 
   /** Counts further filters against the limits. `take` returns false if there is no room for one. */
-  #roomBeside(filters: readonly Filter[]): { take(filter: Filter): boolean } {
+  #capacityBeside(filters: readonly Filter[]): { take(filter: Filter): boolean } {
     const { kept, isShort } = this.#context.memoryBudget;
     const limit = this.#device.rights.maxSubscriptions ?? (this.#device.limits.maxSubscriptions || Infinity);
     const { maxFilters } = this.#context.options();

@@ -68,7 +68,7 @@ export class RetainedFeed {
     const { device, deliveries } = this.#parts;
     this.#isRunning = true;
     deliveries.hold();
-    while (this.#waiting.size > 0 && (await this.#hasRoom())) await this.#send(this.#takeSome());
+    while (this.#waiting.size > 0 && (await this.#hasCapacity())) await this.#send(this.#takeSome());
     if (device.closed) return;
     this.#isRunning = false;
     deliveries.outbox.release(this.#context.runtime.monotonicMs());
@@ -93,7 +93,10 @@ export class RetainedFeed {
     const subjects = widestSubjects(filters.flatMap((filter) => filter.subjects));
     const candidates = candidatesAmong(filters);
     const lastSeq = Math.max(...Array.from(starts.values(), (start) => start.lastSeq));
-    for (let fromSeq: number | undefined = 1; filters.length > 0 && fromSeq !== undefined && (await this.#hasRoom());) {
+    for (
+      let fromSeq: number | undefined = 1;
+      filters.length > 0 && fromSeq !== undefined && (await this.#hasCapacity());
+    ) {
       const page: MessagePage<RetainedMessage> | undefined = await this.#page(subjects, { fromSeq, lastSeq });
       if (page === undefined) return;
       const { messages, nextSeq }: MessagePage<RetainedMessage> = page;
@@ -127,7 +130,7 @@ export class RetainedFeed {
   }
 
   /** Waits until the client has taken the last page. False: it has gone. */
-  async #hasRoom(): Promise<boolean> {
+  async #hasCapacity(): Promise<boolean> {
     const { device } = this.#parts;
     while (!device.closed && this.#isBehind()) await pause(this.#context.runtime, SHORT_POLL_MS);
     return !device.closed;

@@ -176,7 +176,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
     for (;;) {
       const failure = await this.#account.sessions.close(claim).catch(asStoreError);
       if (failure === undefined || failure instanceof Superseded || this.#account.link.isClosed) return;
-      if (!failure.isPassing && !(failure.lacksRoom && mustBeStored)) {
+      if (!failure.isPassing && !(failure.lacksCapacity && mustBeStored)) {
         this.#context.logger.warn({ client: claim.record.clientId, reason: failure.message }, 'mqtt.sessionNotStored');
         return;
       }

@@ -16,8 +16,8 @@ const READS_AT_ONCE = 256;
 /** The reason code for PUBCOMP, or why the release has failed. The message is still held if that failure `mayPass`. */
 export type ReleaseOutcome = number | StoreError;
 
-function mayPass({ isPassing, lacksRoom }: StoreError): boolean {
-  return isPassing || lacksRoom;
+function mayPass({ isPassing, lacksCapacity }: StoreError): boolean {
+  return isPassing || lacksCapacity;
 }
 
 export interface ReleaseParts {

@@ -11,7 +11,7 @@ import { MESSAGES, type StreamInfo } from '../store/streams.ts';
 import { lengthOf, Queues } from './queues.ts';
 import type { Sessions, SessionStores } from './sessions.ts';
 
-/** The default limit of one queue, as a part of the room that the stream has. */
+/** The default limit of one queue, as a part of the stream's capacity. */
 const QUEUE_PART = 1 / 4;
 /** The part for all absent clients. It grows to `max` if a single queue is allowed more. */
 const ABSENT_PART = { usual: 1 / 2, max: 3 / 4 };
@@ -30,7 +30,7 @@ export interface QueueEnvironment {
 
 type Unit = 'bytes' | 'messages';
 
-/** Queues with the same filters, longest first. Each is the end of the first, so they take only its room. */
+/** Queues with the same filters, longest first. Each is the end of the first, so they take only its space. */
 type QueueGroup = readonly [ConsumerInfo, ...ConsumerInfo[]];
 
 export class QueueLimits {
@@ -53,18 +53,20 @@ export class QueueLimits {
     this.#queues = new Queues(context, stores);
   }
 
-  get #roomBytes(): number {
+  get #availableBytes(): number {
     return Math.min(this.#environment.storageBytes(), this.#streamLimits.bytes);
   }
 
   get #maxBytes(): number {
-    return this.#context.options().maxQueuedBytes ?? this.#roomBytes * QUEUE_PART;
+    return this.#context.options().maxQueuedBytes ?? this.#availableBytes * QUEUE_PART;
   }
 
   /** An operator who has lifted the limit of each queue would rather refuse messages than drop any. */
   get #maxAbsentBytes(): number {
-    const [room, ofOne] = [this.#roomBytes, this.#maxBytes];
-    return ofOne === Infinity ? Infinity : Math.min(Math.max(room * ABSENT_PART.usual, ofOne), room * ABSENT_PART.max);
+    const [capacity, ofOne] = [this.#availableBytes, this.#maxBytes];
+    return ofOne === Infinity
+      ? Infinity
+      : Math.min(Math.max(capacity * ABSENT_PART.usual, ofOne), capacity * ABSENT_PART.max);
   }
 
   /** Counts a message that this node stores for sessions. True: the queues should be checked now. */
@@ -136,9 +138,9 @@ export class QueueLimits {
   }
 
   /**
-   * Cuts the longest queues of absent clients to a common level. A message frees its room only when it has left every
+   * Cuts the longest queues of absent clients to a common level. A message frees its space only when it has left every
    * queue, so where filters overlap the first cut is too small, and each further one is twice as deep. No cut goes below
-   * an equal share of the room.
+   * an equal share of the capacity.
    */
   async #limitAbsent(unit: Unit, max: number): Promise<void> {
     const target = max * CUT_PART;

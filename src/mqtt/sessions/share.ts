@@ -31,7 +31,7 @@ export interface SharedJob {
 
 export interface ShareMember {
   /** True if a message would be sent at once. */
-  readonly hasRoomForShared: boolean;
+  readonly hasCapacityForShared: boolean;
   mayReceive(filter: Filter, subject: string): boolean;
   hasShared(delivery: Delivery): boolean;
   /** The job's payload is valid only during the call. */
@@ -134,7 +134,7 @@ export class Share implements Subscriber {
   serve(member: ShareMember): void {
     const membership = this.#members.get(member);
     for (const job of this.#waiting.values()) {
-      if (membership === undefined || !member.hasRoomForShared) return;
+      if (membership === undefined || !member.hasCapacityForShared) return;
       if (!membership.mayRead(job)) continue;
       this.#forget(job);
       member.takeShared(membership.filter, job);
@@ -154,7 +154,7 @@ export class Share implements Subscriber {
   /** A member takes older messages first. */
   #takes(membership: Membership, job: SharedJob): boolean {
     this.serve(membership.member);
-    return membership.member.hasRoomForShared && membership.mayRead(job);
+    return membership.member.hasCapacityForShared && membership.mayRead(job);
   }
 
   #hasReader(job: SharedJob): boolean {

@@ -7,7 +7,7 @@ export const API_CODE = {
   noPlacement: 10005,
   unavailable: 10008,
   consumerNotFound: 10014,
-  noRoom: 10023,
+  noCapacity: 10023,
   messageNotFound: 10037,
   sequenceNotFound: 10043,
   streamFailed: 10051,
@@ -32,8 +32,8 @@ export class StoreError extends Error {
   }
 
   /** True if a disk, a storage limit or a node's memory is full, which may change. */
-  get lacksRoom(): boolean {
-    return this.code === API_CODE.noRoom || this.code === API_CODE.accountFull;
+  get lacksCapacity(): boolean {
+    return this.code === API_CODE.noCapacity || this.code === API_CODE.accountFull;
   }
 
   /** True if the stream has the message, and no replica can read it: for now, or as all of them have found it damaged. */

@@ -135,7 +135,7 @@ export interface CoreLimits {
   /** True: a new leader sends to members without waiting for their first answer, as if their logs matched its own. */
   readonly assumesMatch: boolean;
   /** False while the node has too much in flight from all groups together. Heartbeats then carry no entries. */
-  readonly hasRoom: (node: NodeId) => boolean;
+  readonly hasCapacity: (node: NodeId) => boolean;
   /** False while too many entries wait for the state machine. Later ones then wait in the log, where they take no memory. */
   readonly canApply: () => boolean;
   /** Bytes of entries kept in memory after they were stored. */
@@ -151,7 +151,7 @@ export const DEFAULT_LIMITS: CoreLimits = {
   maxInflightBytes: 8 * 1024 * 1024,
   maxInflightMessages: 64,
   assumesMatch: false,
-  hasRoom: () => true,
+  hasCapacity: () => true,
   canApply: () => true,
   windowBytes: 8 * 1024 * 1024,
   catchUpEntries: 64,

@@ -114,7 +114,7 @@ export class Replicator {
         effects.snapshots.push({ to: progress.node, index: log.snapshotIndex });
         break;
       }
-      if (!limits.hasRoom(progress.node)) break;
+      if (!limits.hasCapacity(progress.node)) break;
       const entries = log.slice(progress.nextIndex, log.lastIndex, limits.maxAppendBytes);
       if (entries === undefined) {
         this.#load(progress, effects);

@@ -13,7 +13,7 @@ import type { Runtime } from '../../base/runtime.ts';
 import { DISK_PAUSE_MS, DISK_STALL_MS } from '../../base/time-limits.ts';
 import { DISK_PROBE_AFTER_MS, FIRST_RECOVERY_MS } from '../time-limits.ts';
 import { TICKS_PER_HEARTBEAT, type Timing } from '../timing.ts';
-import type { NodeFitness, RoomCheck, StorageKind, Unfitness } from '../types.ts';
+import type { NodeFitness, CapacityCheck, StorageKind, Unfitness } from '../types.ts';
 import { diagnose, type Diagnosis, MIN_BETTER_PEERS, pausedDisk } from './diagnosis.ts';
 import { LinkMeter } from './link-meter.ts';
 import { MachineMeter } from './machine-meter.ts';
@@ -68,7 +68,7 @@ interface Peer {
 export class Fitness implements NodeFitness {
   /** For this node's next beats. */
   vitals: Vitals | undefined;
-  hasRoom: RoomCheck = () => true;
+  hasCapacity: CapacityCheck = () => true;
   readonly #options: FitnessOptions;
   readonly #machine: MachineMeter;
   readonly #leave: SickLeave;
@@ -283,10 +283,10 @@ export class Fitness implements NodeFitness {
     const announced = GRADES[verdict?.isRecovering === true ? 'recovering' : (verdict?.ailment ?? 'fit')];
     const isUnsteady = this.#unsteady.includes(node) || this.#isDiskPaused(node);
     const grade = isUnsteady ? Math.max(announced, GRADES.unsteady) : announced;
-    return storage === undefined || this.hasRoom(node, storage) ? grade : Math.max(grade, GRADES.full);
+    return storage === undefined || this.hasCapacity(node, storage) ? grade : Math.max(grade, GRADES.full);
   }
 
-  withRoom(nodes: readonly NodeId[], storage: StorageKind): NodeId[] {
+  withCapacity(nodes: readonly NodeId[], storage: StorageKind): NodeId[] {
     const able = nodes.filter((node) => this.gradeOf(node, storage) < GRADES.full);
     return able.sort((a, b) => this.gradeOf(a) - this.gradeOf(b));
   }

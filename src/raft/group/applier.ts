@@ -71,7 +71,7 @@ export class Applier {
     return this.#unfinished !== undefined;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#queuedBytes + (this.#queue.length - this.#head) * ENTRY_MEMORY_BYTES < MAX_QUEUED_BYTES;
   }
 

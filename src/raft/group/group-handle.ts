@@ -102,7 +102,7 @@ export class Handle implements GroupHandle {
       core.canPropose &&
       takesInputs &&
       (core.durableIndex === core.lastIndex || this.#mayLeaveDiskBehind) &&
-      this.#hasRoom;
+      this.#hasCapacity;
     // It may be false only between two turns of this group. A state machine that has seen that waits for a call.
     if (!can) this.#couldPropose = false;
     return can;
@@ -121,11 +121,11 @@ export class Handle implements GroupHandle {
   canProposeConcurrently(bytes: number): boolean {
     const { core, takesInputs, storage } = this.#group;
     if (storage.storage !== 'file' || bytes < storage.node.overlapBytes) return false;
-    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex - 1 && this.#hasRoom;
+    return core.canPropose && takesInputs && core.durableIndex === core.lastIndex - 1 && this.#hasCapacity;
   }
 
-  get #hasRoom(): boolean {
-    return !this.#group.feed.holdsProposals && this.#proposals.hasRoom;
+  get #hasCapacity(): boolean {
+    return !this.#group.feed.holdsProposals && this.#proposals.hasCapacity;
   }
 
   propose(record: Buffer): LogIndex | undefined {

@@ -14,7 +14,7 @@ export class ProposalMeter {
     this.#metrics = metrics;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#uncommittedBytes < MAX_UNCOMMITTED_BYTES;
   }
 

@@ -56,7 +56,7 @@ export class LinkCongestion {
   }
 
   /** False if the next message of `publisher` must be dropped. */
-  hasRoomFor(publisher: Publisher | undefined): boolean {
+  hasCapacityFor(publisher: Publisher | undefined): boolean {
     const excessBytes = this.#link.pendingBytes - this.#congestedBytes * FULL;
     if (excessBytes <= 0) return true;
     if (!isPausable(publisher)) return excessBytes <= this.#overshootBytes;
@@ -92,15 +92,15 @@ export class LinkCongestion {
   }
 
   readonly #poll = (): void => {
-    const roomBytes = this.#congestedBytes - this.#link.pendingBytes;
-    this.#overshootBytes = Math.max(0, Math.min(this.#overshootBytes, -roomBytes));
-    if (roomBytes >= this.#congestedBytes / 2) this.#resume(roomBytes);
+    const availableBytes = this.#congestedBytes - this.#link.pendingBytes;
+    this.#overshootBytes = Math.max(0, Math.min(this.#overshootBytes, -availableBytes));
+    if (availableBytes >= this.#congestedBytes / 2) this.#resume(availableBytes);
     if (this.#paused.size > 0) this.#runtime.after(SHORT_POLL_MS, this.#poll);
   };
 
   /** Resumes only as many publishers as have room, because each sends a message before it can be paused again. */
-  #resume(roomBytes: number): void {
-    let leftBytes = roomBytes;
+  #resume(availableBytes: number): void {
+    let leftBytes = availableBytes;
     for (const [publisher, bytes] of this.#paused) {
       if (leftBytes <= 0) return;
       leftBytes -= bytes;

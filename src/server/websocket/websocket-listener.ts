@@ -52,7 +52,7 @@ interface WebSocketListenerOptions {
 /** A connection whose handshake has not finished. */
 interface Handshake {
   readonly incoming: Pick<Incoming, 'host' | 'port' | 'security' | 'pendingSlot'>;
-  readonly hasRoom: boolean;
+  readonly hasCapacity: boolean;
   readonly timer: Timer;
 }
 
@@ -82,15 +82,15 @@ export class WebSocketListener {
       new ClientListener('websocket', {
         runtime,
         logger,
-        onSocket: (socket, address, hasRoom) => {
+        onSocket: (socket, address, hasCapacity) => {
           const tls = this.#tls;
           if (tls === undefined) {
-            this.#awaitRequest(socket, address, hasRoom);
+            this.#awaitRequest(socket, address, hasCapacity);
             return;
           }
           tls.begin(socket, (stream) => {
             const security = connectionSecurity(stream, tls.options, true);
-            this.#awaitRequest(stream, { ...address, security }, hasRoom);
+            this.#awaitRequest(stream, { ...address, security }, hasCapacity);
           });
         },
       });
@@ -112,13 +112,13 @@ export class WebSocketListener {
     for (const socket of this.#handshakes.keys()) socket.destroy();
   }
 
-  #awaitRequest(socket: Duplex, incoming: Handshake['incoming'], hasRoom = true): void {
+  #awaitRequest(socket: Duplex, incoming: Handshake['incoming'], hasCapacity = true): void {
     const { runtime, options } = this.#parts;
     const timer = runtime.after(options.handshakeTimeoutMs, () => {
       this.#logRefusal(socket, 'handshake timeout');
       socket.destroy();
     });
-    this.#handshakes.set(socket, { incoming, hasRoom, timer });
+    this.#handshakes.set(socket, { incoming, hasCapacity, timer });
     // Without this listener, an error of a client that disconnects during the handshake would end the process.
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -146,18 +146,18 @@ export class WebSocketListener {
       allowHalfOpen: admitLeaf !== undefined,
       maxCompressedBytes: () => (isLoggedIn() ? this.#parts.maxPayload() + GATHERED_BYTES : MAX_BYTES_BEFORE_LOGIN),
     });
-    const { incoming, hasRoom } = handshake;
+    const { incoming, hasCapacity } = handshake;
     if (admitLeaf !== undefined) {
       link = admitLeaf(stream, incoming);
       return;
     }
     const acceptMqtt = isMqttPath(request.url ?? '') ? this.#parts.acceptMqtt?.() : undefined;
     if (acceptMqtt !== undefined) {
-      stream.user = acceptMqtt(stream, { ...incoming, forwardedFor: forwardedFor(request) }, hasRoom);
+      stream.user = acceptMqtt(stream, { ...incoming, forwardedFor: forwardedFor(request) }, hasCapacity);
       return;
     }
     const facts = { credentials: answer.credentials, forwardedFor: forwardedFor(request) };
-    stream.user = this.#parts.accept(stream, { ...incoming, ...facts }, hasRoom);
+    stream.user = this.#parts.accept(stream, { ...incoming, ...facts }, hasCapacity);
   }
 
   #answer(request: IncomingMessage): HandshakeAnswer {

@@ -273,10 +273,10 @@ export class WebSocketStream extends Duplex implements FrameEvents {
 /** Removes up to `PIECE_BYTES` from the start of `chunks`, and returns them. */
 function takePiece(chunks: Buffer[]): Buffer {
   const parts: Buffer[] = [];
-  for (let room = PIECE_BYTES; room > 0 && chunks.length > 0; room -= parts.at(-1)!.length) {
+  for (let leftBytes = PIECE_BYTES; leftBytes > 0 && chunks.length > 0; leftBytes -= parts.at(-1)!.length) {
     const chunk = chunks.shift()!;
-    parts.push(chunk.subarray(0, room));
-    if (chunk.length > room) chunks.unshift(chunk.subarray(room));
+    parts.push(chunk.subarray(0, leftBytes));
+    if (chunk.length > leftBytes) chunks.unshift(chunk.subarray(leftBytes));
   }
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }

@@ -16,7 +16,7 @@ export interface IndexCopyOptions {
   readonly database: IndexDatabase;
   readonly directory: string;
   /** Bytes that can be written before the node would refuse publishes. */
-  readonly roomBytes: () => number;
+  readonly availableBytes: () => number;
   readonly logger: Logger;
   readonly isIntact: ValueCheck;
   /** True if the index was just made from this copy and the log, so that they have nothing better. */
@@ -38,9 +38,9 @@ export class IndexCopy {
    * disk is full, and erased data must not stay in an old copy. @throws {StorageError} INDEX_DAMAGED
    */
   async update(): Promise<void> {
-    const { files, database, directory, roomBytes, logger, isIntact } = this.#options;
+    const { files, database, directory, availableBytes, logger, isIntact } = this.#options;
     try {
-      await database.copyTo(directory, roomBytes(), this.#mayBeBetter ? isIntact : undefined);
+      await database.copyTo(directory, availableBytes(), this.#mayBeBetter ? isIntact : undefined);
       this.#mayBeBetter = true;
       this.#isGivenUp = false;
     } catch (error) {

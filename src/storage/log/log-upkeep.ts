@@ -33,7 +33,7 @@ const LOADS = [IDLE, { maxBytes: 8 * 1024 * 1024, slack: 1 / 2, share: 1 / 8 }];
 /** A load above this share of a segment is a flood, whose garbage can't wait for the node's slot. */
 const FLOOD = 1 / 2;
 /** Upkeep waits for the node's slot only while the disk has room for this many segments. */
-const ROOM_TO_WAIT = 8;
+const FREE_SEGMENTS_TO_WAIT = 8;
 /** An idle node leaves at most this share of a segment for its next start to replay. */
 const IDLE_REPLAY = 1 / 16;
 /** Cleaning leaves a little garbage itself. */
@@ -53,7 +53,7 @@ export interface DiskForUpkeep {
   readonly segmentBytes: number;
   readonly isIntact: ValueCheck;
   isPaused(): boolean;
-  roomBytes(): number;
+  availableBytes(): number;
   /** End of the batches that are in the index. */
   indexed(): ReplayStart;
   /** Resolves when the changes, and all before them, are durable and in the index. */
@@ -238,7 +238,7 @@ export class LogUpkeep {
     const { segmentBytes } = this.#disk;
     const bytes = this.#loadBytes();
     const isSteady = bytes > IDLE.maxBytes && bytes < segmentBytes * FLOOD;
-    return isSteady && !this.#mustYield() && this.#disk.roomBytes() > segmentBytes * ROOM_TO_WAIT;
+    return isSteady && !this.#mustYield() && this.#disk.availableBytes() > segmentBytes * FREE_SEGMENTS_TO_WAIT;
   }
 
   /** True if the disk is closing, or another task waits for the current one. */

@@ -83,7 +83,7 @@ export class DirectoryFiles implements SegmentFiles {
 
   async whenSpaceIsFree(): Promise<void> {
     for (let { space } = this.#shared; space !== undefined; space = this.#shared.space) {
-      if (await space.hasRoom()) return;
+      if (await space.hasCapacity()) return;
       await space.makeRoom();
     }
   }
@@ -205,7 +205,7 @@ class Segment implements SegmentFile {
         try {
           failure = shortfall(isQuick ? file.writeNow(buffers, offset) : await file.write(buffers, offset), bytes);
         } catch (error) {
-          if (!isNoRoom(error)) throw error;
+          if (!isDiskFull(error)) throw error;
           failure = error;
         } finally {
           this.#shared.wait.endWrite(slot, synced !== undefined);
@@ -287,6 +287,6 @@ function shortfall(written: number, bytes: number): Error | undefined {
   return written === bytes ? undefined : new Error(`only ${written} of ${bytes} bytes could be written`);
 }
 
-function isNoRoom(error: unknown): error is Error & { readonly code: 'ENOSPC' } {
+function isDiskFull(error: unknown): error is Error & { readonly code: 'ENOSPC' } {
   return error instanceof Error && 'code' in error && error.code === 'ENOSPC';
 }

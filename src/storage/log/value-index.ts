@@ -58,10 +58,10 @@ export interface IndexDatabase extends KeyValueDisk {
   size(): Promise<number>;
   /**
    * Makes `directory` a durable copy of everything that was flushed, in place of an earlier copy.
-   * @throws {StorageError} STORAGE_FULL if that takes more than `roomBytes`; INDEX_DAMAGED if the new copy would have
-   * damage that the earlier one lacks, as far as the database's checksums and `isIntact` tell
+   * @throws {StorageError} STORAGE_FULL if that takes more than `availableBytes`; INDEX_DAMAGED if the new copy would
+   * have damage that the earlier one lacks, as far as the database's checksums and `isIntact` tell
    */
-  copyTo(directory: string, roomBytes: number, isIntact?: ValueCheck): Promise<void>;
+  copyTo(directory: string, availableBytes: number, isIntact?: ValueCheck): Promise<void>;
   /**
    * Reads each file of the database and its counterpart in `copy`, and mends one from the other.
    * @throws {StorageError} INDEX_DAMAGED if a damaged file has no whole copy

@@ -67,7 +67,7 @@ export class BatchBudget {
 
   /** Reserves memory for a message. Returns false if there is not enough. */
   hold(bytes: number): boolean {
-    if (this.#share.heldBytes + bytes > MAX_HELD_BYTES || !this.#share.hasRoomFor(bytes)) return false;
+    if (this.#share.heldBytes + bytes > MAX_HELD_BYTES || !this.#share.hasCapacityFor(bytes)) return false;
     this.#share.charge(bytes);
     return true;
   }

@@ -110,11 +110,11 @@ export class StringChunk {
   }
 
   /**
-   * Copies the strings into a new buffer with at least `roomBytes` of room. That room grows with the strings, so
-   * that copying costs a constant amount for each byte added.
+   * Copies the strings into a new buffer with at least `availableBytes` to spare. That reserve grows with the strings,
+   * so that copying costs a constant amount for each byte added.
    */
-  #repack(roomBytes: number): void {
-    const bytes = Buffer.allocUnsafeSlow(this.#liveBytes + Math.max(roomBytes, this.#liveBytes >>> 2));
+  #repack(availableBytes: number): void {
+    const bytes = Buffer.allocUnsafeSlow(this.#liveBytes + Math.max(availableBytes, this.#liveBytes >>> 2));
     let fill = 0;
     for (let row = 0; row < this.rowLimit; row++) {
       const start = this.word(START, row);

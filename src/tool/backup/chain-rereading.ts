@@ -24,13 +24,13 @@ export function shareOf(parts: readonly Pick<BackupPart, 'bytes' | 'time' | 'rer
     return { position, bytes, readBy };
   });
   const share = new Set<number>();
-  let room = SHARE_BYTES;
+  let leftBytes = SHARE_BYTES;
   for (const { position, bytes, readBy } of candidates.sort((a, b) => a.readBy - b.readBy)) {
     const isDue =
       parts.length - readBy >= REREAD_WITHIN_RUNS || nextRunMs - Date.parse(parts[readBy]!.time) > REREAD_WITHIN_MS;
-    if (!isDue && bytes > room) continue;
+    if (!isDue && bytes > leftBytes) continue;
     share.add(position);
-    room -= bytes;
+    leftBytes -= bytes;
   }
   return share;
 }

@@ -67,7 +67,7 @@ export const REDRIVE = command({
       { stream, consumer, redriven, skipped, problems, dry_run: dryRun },
       () => `${dryRun ? 'Would send' : 'Sent'} ${formatCountOf(redriven, 'dead letter')} back to ${stream}.\n`,
     );
-    if (dryRun) await warnOfRoom(context, stream, redriven);
+    if (dryRun) await warnOfCapacity(context, stream, redriven);
     if (skipped === 0) return;
     const lines = problems.map((each) => `\n  message ${each.seq} of ${each.stream}: ${each.error}`);
     throw new ToolError(`${formatCountOf(skipped, 'dead letter')} can't go back:${lines.join('')}`);
@@ -75,7 +75,7 @@ export const REDRIVE = command({
 });
 
 /** A dry run only counts, so it would not find that the stream is too small. */
-async function warnOfRoom(context: Context, stream: string, letters: number): Promise<void> {
+async function warnOfCapacity(context: Context, stream: string, letters: number): Promise<void> {
   // A user who may not look at the stream gets no warning.
   context.ignoreComplaints();
   const info = await streamInfo(await context.api(), stream).catch(() => undefined);

@@ -71,7 +71,7 @@ export async function planMoves({ from, to }: Sides, selection: Selection): Prom
     else moves.push(move);
   }
   const coming = moves.filter(({ standing }) => standing !== 'done');
-  problems.push(...overlaps(coming, here), ...(await lackOfRoom({ from, to }, coming)));
+  problems.push(...overlaps(coming, here), ...(await lackOfCapacity({ from, to }, coming)));
   if (problems.length > 0) throw new ToolError(problems.join('; '));
   await mapConcurrently(coming, (move) => tryFinishing({ from, to }, move));
   return moves;
@@ -191,7 +191,7 @@ export function overlaps(
   });
 }
 
-async function lackOfRoom({ from, to }: Sides, coming: readonly Move[]): Promise<readonly string[]> {
+async function lackOfCapacity({ from, to }: Sides, coming: readonly Move[]): Promise<readonly string[]> {
   const account = await to.request<JetStreamAccountStats>('INFO');
   // An account with tiers has no limits in general.
   if (account.tiers !== undefined) return [];

@@ -161,8 +161,9 @@ export class Rehearsal {
     const holding = newcomer?.needsHolding
       ? { config: holdingConfig(newcomer.info, config.name!, newerBytes), bytes: newerBytes }
       : undefined;
-    const noRoom = holding && (this.#conflict(holding.config) ?? this.#lack(holding.config, sizeOf(holding)));
-    if (noRoom !== undefined) throw new ToolError(`the newer messages need a stream of their own meanwhile: ${noRoom}`);
+    const noCapacity = holding && (this.#conflict(holding.config) ?? this.#lack(holding.config, sizeOf(holding)));
+    if (noCapacity !== undefined)
+      throw new ToolError(`the newer messages need a stream of their own meanwhile: ${noCapacity}`);
     if (replaces) this.#replaced.add(config.name!);
     const present = this.#target?.streams.find((stream) => stream.config.name === config.name);
     if (present !== undefined && present.created === backup.created) {

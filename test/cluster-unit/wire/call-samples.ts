@@ -148,7 +148,7 @@ const sizes = {
   messages: 5,
   unshared: 4,
   bytes: 2 ** 40,
-  roomBytes: Number.MAX_SAFE_INTEGER,
+  availableBytes: Number.MAX_SAFE_INTEGER,
   overdrawnBytes: 7,
   promisedUs: 9,
 };

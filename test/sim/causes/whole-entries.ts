@@ -9,7 +9,7 @@ import type { Stream } from '../../../src/stream/stream.ts';
 import type { History } from '../history.ts';
 
 const SEARCHES = {
-  stream: ['lastSeqOf', 'lastSeqPerSubject', 'allLastSeqs', 'subjectIdOf', 'lineage', 'freeRoom'],
+  stream: ['lastSeqOf', 'lastSeqPerSubject', 'allLastSeqs', 'subjectIdOf', 'lineage', 'freeCapacity'],
   store: ['nextLive', 'liveAt', 'lastLive', 'seqAtTime'],
   positions: ['lastOfSubject'],
   counts: ['atOnce'],

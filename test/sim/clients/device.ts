@@ -67,7 +67,7 @@ export class Device {
     return this.#open.size;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#open.size < Math.min(MAX_OPEN, this.#options.packetIds ?? PACKET_IDS);
   }
 

@@ -171,18 +171,18 @@ test('readers get the same bytes and counters with runs and without', async () =
   assert.ok(followers > 100 * seeds.length, `only ${followers} messages have followed another one`);
 });
 
-const roomForPulls = sound(PullQueue, 'roomForRun');
+const capacityForPulls = sound(PullQueue, 'capacityForRun');
 const PLANTED: Record<string, readonly Faulty[]> = {
-  'a run ignores flow control': [faulty(PushTarget, { roomForRun: () => Infinity })],
+  'a run ignores flow control': [faulty(PushTarget, { capacityForRun: () => Infinity })],
   'the first request of an inbox gets the whole run': [
     faulty(PullQueue, {
-      roomForRun(first, nowMs) {
-        return Math.min(first.remaining, roomForPulls.call(this, first, nowMs));
+      capacityForRun(first, nowMs) {
+        return Math.min(first.remaining, capacityForPulls.call(this, first, nowMs));
       },
       inTurn: (first, count) => Array.from({ length: count }, () => first),
     }),
   ],
-  'a run ignores the limit of bytes and other inboxes': [faulty(PullQueue, { roomForRun: () => 2 })],
+  'a run ignores the limit of bytes and other inboxes': [faulty(PullQueue, { capacityForRun: () => 2 })],
 };
 
 for (const [fault, changes] of Object.entries(PLANTED)) {

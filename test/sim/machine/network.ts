@@ -73,7 +73,7 @@ export class Socket {
   #queuedBytes = 0;
   /** When the latest lost packet gets through. Data that is written until then travels with it. */
   #repeatedAtMs = 0;
-  #whenRoom: Written[] = [];
+  #whenCapacity: Written[] = [];
   #isMoving = false;
   #isPaused = false;
   #isReading = true;
@@ -106,7 +106,7 @@ export class Socket {
     this.#send(rest);
     if (written === undefined) return;
     if (this.#queuedBytes <= WINDOW_BYTES) this.process!.defer(written);
-    else this.#whenRoom.push(written);
+    else this.#whenCapacity.push(written);
   }
 
   /** Ends the writing direction, after the data so far. */
@@ -133,7 +133,7 @@ export class Socket {
     this.#segments = [];
     this.#hasEnded = true;
     this.process?.whenAwake(this.#tell.bind(this, 'end'));
-    for (const written of this.#whenRoom.splice(0)) this.#failWrite(written);
+    for (const written of this.#whenCapacity.splice(0)) this.#failWrite(written);
   }
 
   pause(): void {
@@ -213,9 +213,9 @@ export class Socket {
 
   #arrived(bytes: number): void {
     this.#queuedBytes -= bytes;
-    if (this.#queuedBytes > WINDOW_BYTES || this.#whenRoom.length === 0) return;
-    for (const written of this.#whenRoom) this.process!.defer(written);
-    this.#whenRoom = [];
+    if (this.#queuedBytes > WINDOW_BYTES || this.#whenCapacity.length === 0) return;
+    for (const written of this.#whenCapacity) this.process!.defer(written);
+    this.#whenCapacity = [];
   }
 
   #receive(content: Segment['content']): void {

@@ -135,12 +135,12 @@ class SimulatedIndex implements IndexDatabase {
     return Promise.resolve(this.#content.bytes);
   }
 
-  async copyTo(directory: string, roomBytes: number): Promise<void> {
+  async copyTo(directory: string, availableBytes: number): Promise<void> {
     const flushed = this.#content.flushed();
     await this.#files.makeDirectory(directory);
     const target = this.#files.directory(directory);
     const addedBytes = flushed.bytes - (target.index?.bytes ?? 0);
-    if (addedBytes > Math.max(0, roomBytes)) throw new StorageError('STORAGE_FULL', 'the disk is nearly full');
+    if (addedBytes > Math.max(0, availableBytes)) throw new StorageError('STORAGE_FULL', 'the disk is nearly full');
     await this.#files.sync(() => (target.index = flushed));
     await this.#files.syncDirectory(dirname(directory));
   }

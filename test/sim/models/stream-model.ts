@@ -86,7 +86,7 @@ export class StreamModel {
     const ids = messages.map(({ headers }) => headers?.['Nats-Msg-Id'] ?? '');
     const repeatedAt = ids.findIndex((id, at) => id !== '' && (ids.indexOf(id) < at || this.#ids.has(id)));
     const errCode =
-      this.#lackOfRoom(repeatedAt < 0 ? messages : messages.slice(0, repeatedAt), true) ??
+      this.#lackOfCapacity(repeatedAt < 0 ? messages : messages.slice(0, repeatedAt), true) ??
       (repeatedAt < 0 ? undefined : 10201);
     if (errCode !== undefined) return messages.map(() => ({ kind: 'error', errCode }));
     return messages.map((message) => ({ kind: 'stored', seq: this.#keep(message, timestampUs) }));
@@ -125,7 +125,7 @@ export class StreamModel {
       this.#expireIds(timestampUs);
       if (this.config.duplicateWindowMs > 0 && this.#ids.has(message.headers?.['Nats-Msg-Id'] ?? '')) return false;
     }
-    return this.#lackOfRoom([{ ...message, asked: this.#askedByTaken(message) }], false) !== undefined;
+    return this.#lackOfCapacity([{ ...message, asked: this.#askedByTaken(message) }], false) !== undefined;
   }
 
   /** Returns the headers of a copied message that have an effect in this stream. */
@@ -302,7 +302,7 @@ export class StreamModel {
     const rollup = given('Nats-Rollup')?.toLowerCase();
     if (rollup !== undefined && (!config.allowRollupHdrs || config.denyPurge)) return error(10111);
     if (rollup !== undefined && rollup !== 'sub' && rollup !== 'all') return error(10111);
-    const errCode = this.#lackOfRoom([message], false);
+    const errCode = this.#lackOfCapacity([message], false);
     if (errCode !== undefined) return error(errCode);
     return this.#lacksChunks(message) ? error(10077) : undefined;
   }
@@ -324,7 +324,7 @@ export class StreamModel {
   }
 
   /** Returns the error code if there is no room for these messages together. */
-  #lackOfRoom(messages: readonly Arriving[], isAtomic: boolean): number | undefined {
+  #lackOfCapacity(messages: readonly Arriving[], isAtomic: boolean): number | undefined {
     const [errCode] = messages.flatMap((message, at) => {
       if (this.#isFull(message, isAtomic ? messages.slice(0, at) : undefined)) return [10077];
       return this.acceptsRemovals && message.shortage !== undefined ? [message.shortage] : [];

@@ -157,9 +157,9 @@ export class TakenMessages {
 
   /**
    * The log contains a message of a source. Returns false for a duplicate, for that of a removed source, and from a
-   * message that `lacksRoom` on.
+   * message that `lacksCapacity` on.
    */
-  sourced(shown: Shown, lacksRoom: boolean): boolean {
+  sourced(shown: Shown, lacksCapacity: boolean): boolean {
     const value = shown.headers.split('\r\n').find((line) => line.startsWith(SOURCE_HEADER));
     const [origin, at, filters, destinations, subject, identity] = (value ?? '')
       .slice(SOURCE_HEADER.length)
@@ -189,7 +189,7 @@ export class TakenMessages {
       this.#complain(`it takes ${seq} of ${origin} otherwise: ${JSON.stringify(shown)}`);
     }
     if (seq <= (taker.position ?? 0) || (!taker.isPresent && this.level >= LEVEL_OF.sourceHistories)) return false;
-    if (lacksRoom) this.#held.add(index);
+    if (lacksCapacity) this.#held.add(index);
     if (this.#held.has(index)) return false;
     if (taker.forbidden.has(seq))
       this.#complain(`it takes ${seq} of ${index} again, which a removed source has copied`);

@@ -195,7 +195,7 @@ export const CONSUMER_BUGS = {
     changes: [
       faulty(Ledger, {
         get full() {
-          return this.room <= 0 && (this.state.jobs?.delayed.size ?? 0) === 0;
+          return this.capacity <= 0 && (this.state.jobs?.delayed.size ?? 0) === 0;
         },
       }),
     ],

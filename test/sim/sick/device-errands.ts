@@ -61,7 +61,7 @@ export class DeviceErrands {
     const { random } = this.#stage;
     const payload = `echo ${++this.#names}`;
     let isAcknowledged = false;
-    if (!device.hasRoom) visit.fail('an MQTT publish', 'finds too many earlier ones open');
+    if (!device.hasCapacity) visit.fail('an MQTT publish', 'finds too many earlier ones open');
     // New subscriptions wait for a retained write that was lost with its leader, sick or dead
     // (docs/internals/narrow-windows.md).
     const more = { retain: random.chance(0.3) && visit.terms.isBinding };

@@ -69,14 +69,14 @@ export const devices: Workload = async (stage) => {
   const loads = [
     stage.repeat('publishing', 150, () => {
       const one = random.pick(series);
-      for (let burst = random.integer(1, 4); burst > 0 && one.device.hasRoom; burst--) {
+      for (let burst = random.integer(1, 4); burst > 0 && one.device.hasCapacity; burst--) {
         one.device.publish(one.topic, String(++one.published), one.qos, () => {
           history.count(`MQTT publishes of QoS ${one.qos}`);
           if (random.chance(0.3)) one.device.tell('note', '');
         });
       }
       // Version 3.1.1 can't be told of a refusal, and would send the message again for ever.
-      if (one.device.name === 'sensor5' && one.device.hasRoom && random.chance(0.5)) {
+      if (one.device.name === 'sensor5' && one.device.hasCapacity && random.chance(0.5)) {
         const number = String(++strict.tried);
         one.device.publish('refused', number, 2, () => strict.accepted.push(number), ONLY_THE_FIRST);
       }
@@ -84,7 +84,7 @@ export const devices: Workload = async (stage) => {
     }),
     stage.repeat('forgetting', 400, async () => {
       const thought = String(++thoughts);
-      if (forgetful.hasRoom) forgetful.publish('thought', thought, 2, () => remembered.push(thought));
+      if (forgetful.hasCapacity) forgetful.publish('thought', thought, 2, () => remembered.push(thought));
       await world.sleep(20 * random.next());
       if (random.chance(0.4)) forgetful.reboot();
     }),

@@ -31,7 +31,7 @@ export const retained: Workload = async (stage) => {
       const more = { retain: true, properties: PROPERTIES };
       const noted = () => acknowledged.set(topic, Math.max(number, acknowledged.get(topic) ?? 0));
       // Only messages of one QoS keep their order.
-      if (device.hasRoom) device.publish(topic, String(number), topic === TOPICS[0] ? 2 : 1, noted, more);
+      if (device.hasCapacity) device.publish(topic, String(number), topic === TOPICS[0] ? 2 : 1, noted, more);
       if (random.chance(0.2)) desk.publish('bulletin.flash', 'news');
       return Promise.resolve();
     }),

@@ -327,19 +327,21 @@ export class SnapshotSession {
 
   async #sendChunk(chunk: Buffer, headers: string): Promise<void> {
     const { chunkBytes, windowBytes } = this.#options.request;
-    const room = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
-    if (!(await this.#until(room, BACKUP_ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
-    await this.#awaitRoomForOutput();
+    const fitsWindow = (): boolean => (this.#unacked + 1) * chunkBytes <= windowBytes;
+    if (!(await this.#until(fitsWindow, BACKUP_ACK_TIMEOUT_MS)))
+      throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+    await this.#awaitCapacityForOutput();
     this.#unacked++;
     this.#publish(chunk, { headers, reply: `${this.#ackSubject}.${chunkBytes}.${++this.#chunks}` });
   }
 
   /** The window of one backup may be larger than the node's memory for all output, and than the queue of a link. */
-  async #awaitRoomForOutput(): Promise<void> {
+  async #awaitCapacityForOutput(): Promise<void> {
     const { budget } = this.#options;
     const isBackedUp = (): boolean => this.#route.pendingBytes() >= MAX_BACKLOG_BYTES || this.#route.hasSlowReader();
-    const hasRoom = (): boolean => this.#unacked <= 0 || !(budget.shares.output.isLow || isBackedUp());
-    if (!(await this.#until(hasRoom, BACKUP_ACK_TIMEOUT_MS))) throw new Aborted('no flow response', NO_FLOW_RESPONSE);
+    const hasCapacity = (): boolean => this.#unacked <= 0 || !(budget.shares.output.isLow || isBackedUp());
+    if (!(await this.#until(hasCapacity, BACKUP_ACK_TIMEOUT_MS)))
+      throw new Aborted('no flow response', NO_FLOW_RESPONSE);
   }
 
   #publish(

@@ -9,7 +9,7 @@ import { PacketError, type PacketHandler, REASON, type Version, PUBLISH } from '
 
 /** Room for a will, a JWT and the other fields of CONNECT, each of which has at most 64 KiB. */
 const MAX_CONNECT_BYTES = 256 * 1024;
-/** An incomplete packet above this size needs room from `InputMemory`. */
+/** An incomplete packet above this size needs a reservation from `InputMemory`. */
 const LARGE_PACKET_BYTES = 16 * 1024;
 
 export class PacketReader {
@@ -25,7 +25,7 @@ export class PacketReader {
   #heldBytes = 0;
   /** Size of the first held packet, or a lower bound of it. */
   #neededBytes = 0;
-  #hasRoom = false;
+  #hasReservation = false;
   /** True once the incomplete packet may arrive without a further pause. */
   #isAdmitted = false;
   #state: 'reading' | 'paused' | 'stopped' = 'reading';
@@ -78,7 +78,7 @@ export class PacketReader {
   stop(): void {
     this.#state = 'stopped';
     this.#forget();
-    this.#releaseRoom();
+    this.#releaseReservation();
   }
 
   #read(input: Buffer): void {
@@ -86,13 +86,13 @@ export class PacketReader {
     try {
       const end = this.#readPackets(input);
       if (this.#state === 'stopped') return;
-      if (end === 0 && this.#hasRoom) {
-        // A large packet that has to wait keeps its room. `input` was joined from its pieces, so it stays valid.
+      if (end === 0 && this.#hasReservation) {
+        // A large packet that has to wait keeps its reservation. `input` was joined from its pieces, so it stays valid.
         this.#held = [input];
         this.#heldBytes = input.length;
         return;
       }
-      this.#releaseRoom();
+      this.#releaseReservation();
       if (end === input.length) return;
       this.#hold(input.subarray(end));
       this.#admit();
@@ -105,17 +105,17 @@ export class PacketReader {
     }
   }
 
-  /** Announces an incomplete PUBLISH, as `ProtocolParser` does a message, and then reserves the room for any packet. */
+  /** Announces an incomplete PUBLISH, as `ProtocolParser` does a message, and then reserves memory for any packet. */
   #admit(): void {
     if (this.#isAdmitted || this.#neededBytes <= ANNOUNCED_BYTES) return;
     const topic = topicOfPublish(this.#held[0]!);
     if (topic !== undefined) this.#handler.onLargePublish?.(topic, this.#neededBytes);
     if (this.#state !== 'reading') {
-      this.#releaseRoom();
+      this.#releaseReservation();
       return;
     }
-    this.#hasRoom = this.#neededBytes > LARGE_PACKET_BYTES;
-    this.#isAdmitted = !this.#hasRoom || (this.#memory?.reserve(this.#neededBytes) ?? true);
+    this.#hasReservation = this.#neededBytes > LARGE_PACKET_BYTES;
+    this.#isAdmitted = !this.#hasReservation || (this.#memory?.reserve(this.#neededBytes) ?? true);
   }
 
   /** Returns the start of the first packet that was not read. */
@@ -164,9 +164,9 @@ export class PacketReader {
     this.#isAdmitted = false;
   }
 
-  #releaseRoom(): void {
-    if (!this.#hasRoom) return;
-    this.#hasRoom = false;
+  #releaseReservation(): void {
+    if (!this.#hasReservation) return;
+    this.#hasReservation = false;
     this.#memory?.release();
   }
 }

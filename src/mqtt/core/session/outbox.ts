@@ -337,7 +337,7 @@ export class Outbox {
       return;
     }
     // Most messages leave within this call, so their payload is only copied if they have to wait.
-    const leavesNow = queue.first === undefined && this.#mayLeave(queue) && this.#hasRoomFor(flight, message);
+    const leavesNow = queue.first === undefined && this.#mayLeave(queue) && this.#hasCapacityFor(flight, message);
     flight.message = leavesNow ? message : withOwnPayload(message);
     this.queuedBytes += queuedBytesOf(message);
     queue.push(flight);
@@ -367,7 +367,7 @@ export class Outbox {
   #drain(queue: Fifo<Flight>, nowMs: number): void {
     for (let flight = queue.first; flight !== undefined && this.#mayLeave(queue); flight = queue.first) {
       const message = flight.message!;
-      if (flight.step === 'queued' && !this.#hasRoomFor(flight, message)) return;
+      if (flight.step === 'queued' && !this.#hasCapacityFor(flight, message)) return;
       queue.shift();
       flight.message = undefined;
       this.queuedBytes -= queuedBytesOf(message);
@@ -379,7 +379,7 @@ export class Outbox {
     }
   }
 
-  #hasRoomFor(flight: Flight, { qos }: Outgoing): boolean {
+  #hasCapacityFor(flight: Flight, { qos }: Outgoing): boolean {
     if (qos === 0) return true;
     if (this.#inFlight >= this.#window) return false;
     if (flight.id !== 0) return true;

@@ -15,7 +15,7 @@ const FIRST_WINDOW_BYTES = 256 * KIB;
 const PIECES_PER_WINDOW = 8;
 const MIN_PIECE_BYTES = 32 * KIB;
 
-/** Room for one piece. It ends with the first call of `acknowledged` or `cancel`. */
+/** Capacity that is reserved for one piece. It ends with the first call of `acknowledged` or `cancel`. */
 export interface Permit {
   /** Size that the piece should have. A single larger entry is still sent. */
   readonly maxBytes: number;

@@ -30,7 +30,7 @@ export class PeerFlow {
     this.share = new CatchUpShare(runtime, this.window);
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.inFlightBytes < this.#maxInFlightBytes;
   }
 }

@@ -10,7 +10,7 @@ import { CELL_SET_BYTES, MAX_CELLS, type SpanLayout } from './span.ts';
 const PAGE_BYTES = 8 * 1024;
 /** Room for the entries of one id. */
 const MAX_ID_BYTES = 64;
-/** With this many cells, a set takes less room than a list. */
+/** With this many cells, a set takes less memory than a list. */
 const CELLS_FOR_A_SET = CELL_SET_BYTES / 2;
 /** Size of the table by which most repetitions of an id within a block are left out early. */
 const RECENT_IDS = 4096;

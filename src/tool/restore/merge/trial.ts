@@ -1,7 +1,7 @@
 /**
  * Tries a merge on the server, while the running stream stays in service. After the user's permissions, the whole
  * result is loaded into a hidden stream, which the server discards. With the notes that a holding has of the consumers,
- * that takes as much room as the merge. It also shows whether the consumers fit together.
+ * that takes as much space as the merge. It also shows whether the consumers fit together.
  */
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../../connection/index.ts';
@@ -32,7 +32,7 @@ import { limitOf } from './options.ts';
 const RESTORE_FAILED = 10062;
 
 /**
- * `held`: the consumers that its holding would keep. A merge that is not `isAskedFor` takes no room for its messages.
+ * `held`: the consumers that its holding would keep. A merge that is not `isAskedFor` takes no space for its messages.
  * @throws {Error} with the reason if the merge would fail
  */
 export async function tryMerge(

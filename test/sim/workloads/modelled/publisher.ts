@@ -20,7 +20,7 @@ const MAX_TRIES = 8;
 /** Error code: the leader was deposed before it proposed the message, which is certainly not stored. */
 const UNAVAILABLE = 10008;
 /** Error code: the leader is short of memory. It has proposed the message only if that may remove others. */
-const NO_ROOM = 10023;
+const NO_CAPACITY = 10023;
 /** Size of large messages. Removing one makes the stream rewrite its record. */
 const LARGE_BYTES = 5000;
 /** So many publishes of a stream with limits are marked as if its account were full. */
@@ -104,7 +104,7 @@ export class Publisher {
       const reply = outcome.kind === 'applied' ? outcome.exceptions.at(-1)?.reply : undefined;
       if (reply === undefined) return;
       const { error, seq } = JSON.parse(reply) as { error?: { err_code: number }; seq: number };
-      if (error?.err_code === UNAVAILABLE || error?.err_code === NO_ROOM) return;
+      if (error?.err_code === UNAVAILABLE || error?.err_code === NO_CAPACITY) return;
       this.#acknowledged(batch, (at) =>
         error === undefined
           ? { kind: 'stored', seq: seq - count + 1 + at }
@@ -230,7 +230,7 @@ export class Publisher {
     const { publishes, reads } = this.#stream;
     for (const [at, { id }] of batch.entries()) {
       const outcome = outcomeAt(at);
-      const mayBeUnproposed = outcome.kind === 'error' && outcome.errCode === NO_ROOM;
+      const mayBeUnproposed = outcome.kind === 'error' && outcome.errCode === NO_CAPACITY;
       if (!mayBeUnproposed || (tries === 1 && publishes.isCommitted(id))) publishes.acknowledged(id, outcome);
       else if (tries === 1) publishes.refused(id);
       this.#stage.history.count('modelled publishes');

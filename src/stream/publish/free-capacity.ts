@@ -2,13 +2,13 @@
  * Works out which new messages a stream can store without its limits removing older ones. A redrive, which sends dead
  * letters back as jobs, asks first, because `discard: old` would make room by dropping other jobs.
  *
- * Publishes that are in flight are not counted. If they fill the room, the stream removes as many messages as if they
- * had come after the redrive.
+ * Publishes that are in flight are not counted. If they use up the capacity, the stream removes as many messages as if
+ * they had come after the redrive.
  */
 import type { ReplicatedState } from '../replicated-state.ts';
-import type { Room, RoomRequest } from '../types.ts';
+import type { Capacity, CapacityRequest } from '../types.ts';
 
-export class FreeRoom implements Room {
+export class FreeCapacity implements Capacity {
   readonly #state: ReplicatedState;
   #messages = 0;
   #bytes = 0;
@@ -19,7 +19,7 @@ export class FreeRoom implements Room {
     this.#state = state;
   }
 
-  take({ subject, headers, payload }: RoomRequest): string | undefined {
+  take({ subject, headers, payload }: CapacityRequest): string | undefined {
     const { config, store } = this.#state;
     const { maxMsgs, maxBytes, maxMsgsPerSubject } = config;
     const size = this.#state.messageBytes(subject.length, headers.length, payload.length);

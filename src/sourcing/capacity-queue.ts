@@ -6,10 +6,10 @@
  */
 import type { Timer } from '../base/runtime.ts';
 import type { StreamInstance } from '../stream/index.ts';
-import { ROOM_CHECK_MS } from './time-limits.ts';
+import { CAPACITY_CHECK_MS } from './time-limits.ts';
 import type { Upstream } from './upstream.ts';
 
-export class RoomQueue {
+export class CapacityQueue {
   readonly #stream: StreamInstance;
   /** The number of messages in the stream at each waiter's refusal, earliest refusal first. */
   readonly #waiters = new Map<Upstream, number>();
@@ -42,7 +42,7 @@ export class RoomQueue {
   }
 
   #checkLater(): void {
-    this.#timer ??= this.#stream.runtime.after(ROOM_CHECK_MS, () => {
+    this.#timer ??= this.#stream.runtime.after(CAPACITY_CHECK_MS, () => {
       this.#timer = undefined;
       this.#resumeNext();
       if (this.#waiters.size > 0) this.#checkLater();
