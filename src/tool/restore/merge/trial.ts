@@ -12,7 +12,7 @@ import {
   type BackupConsumer,
   type Messages,
 } from '../../backup/archive-content.ts';
-import { consumersOf, isClients, withPause } from '../../streams/closed-stream.ts';
+import { consumersOf, isClientOwned, withPause } from '../../streams/closed-stream.ts';
 import { holdingConfig, holdingName, notesOf } from '../safety-copies.ts';
 import {
   tryCall,
@@ -86,7 +86,7 @@ async function tryHolding(api: ApiClient, { config: { name }, created }: StreamI
   await tryCall(api, 'STREAM.NAMES', { subject: holding });
   await tryReading(api, holding);
   await tryDeleting(api, holding);
-  const consumers = (await consumersOf(api, name)).filter(isClients);
+  const consumers = (await consumersOf(api, name)).filter(isClientOwned);
   await tryPausing(
     api,
     name,
