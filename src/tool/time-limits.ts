@@ -41,7 +41,7 @@ export const RESTORE_AGAIN_MS = 1_000;
 /** A server gives up a restore whose sender was killed after five seconds, and then frees its name. */
 export const ABANDONED_RESTORE_MS = 15_000;
 /** Time for clients to acknowledge the messages of a stream that makes way for a restore. */
-export const NEWCOMER_DRAIN_MS = 2_000;
+export const RECREATED_DRAIN_MS = 2_000;
 /** Longest wait for the last answer, as the server first builds the stream. */
 export const RESTORE_END_TIMEOUT_MS = 10 * MINUTE_MS;
 /** Regular runs read each file of the current chain again within this time. */

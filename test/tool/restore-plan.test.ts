@@ -14,7 +14,7 @@ function member(name: string, facts: Partial<Member> = {}): Member {
   return { name, part, occupant: { kind: 'none' }, ...usual, ...facts };
 }
 
-const newcomer = (running: StreamInfo): Member['occupant'] => ({ kind: 'newcomer', info: running, holdings: [] });
+const recreated = (running: StreamInfo): Member['occupant'] => ({ kind: 'recreated', info: running, holdings: [] });
 
 /** One line for each unit. */
 function plan(members: readonly Member[], options: Partial<PlanOptions> = {}): string[] {
@@ -28,7 +28,7 @@ function plan(members: readonly Member[], options: Partial<PlanOptions> = {}): s
 }
 
 test('all streams of a unit make way before any is restored, origins first, in whichever order they were saved', () => {
-  const occupant = newcomer(info({}, 0));
+  const occupant = recreated(info({}, 0));
   const [a, b, c] = [
     member('A', { occupant }),
     member('B', { origins: ['A'], occupant }),
@@ -41,7 +41,7 @@ test('all streams of a unit make way before any is restored, origins first, in w
 
 test('a queue makes way before its source', () => {
   const members = [
-    member('A', { occupant: newcomer(info({ retention: 'interest' }, 0)) }),
+    member('A', { occupant: recreated(info({ retention: 'interest' }, 0)) }),
     member('B', { origins: ['A'] }),
   ];
   assert.deepEqual(plan(members), ['make way A, make way B, replace A, restore B']);
@@ -79,7 +79,7 @@ test('an origin that has survived, or was restored before, does not hold up its 
 test('a merge never stops a mirror, but one that has begun is finished', () => {
   const followers = [{ info: info({ name: 'COPY', mirror: { name: 'A' } }, 20), seq: 20 }];
   const merging = (config: object, isBegun = false): string[] =>
-    plan([member('A', { occupant: newcomer(info(config, 20)), followers, isBegun })], { allowRepeats: true });
+    plan([member('A', { occupant: recreated(info(config, 20)), followers, isBegun })], { allowRepeats: true });
   assert.deepEqual(merging({}), ['A needs other name']);
   assert.deepEqual(merging({ storage: 'memory' }), ['merge A']);
   assert.deepEqual(merging({}, true), ['merge A']);
@@ -88,7 +88,7 @@ test('a merge never stops a mirror, but one that has begun is finished', () => {
 test('a merge needs consent only if a source would store messages again', () => {
   const followers = [{ info: info({ name: 'LEDGER' }, 120), seq: 20 }];
   const merging = (running: StreamInfo, allowRepeats = false): string[] =>
-    plan([member('A', { occupant: newcomer(running), followers })], { allowRepeats });
+    plan([member('A', { occupant: recreated(running), followers })], { allowRepeats });
   assert.deepEqual(merging(info({}, 20)), ['A needs allow-repeats']);
   assert.deepEqual(merging(info({}, 0, 20)), ['A needs allow-repeats']);
   assert.deepEqual(merging(info({}, 20), true), ['merge A']);

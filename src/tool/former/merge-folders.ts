@@ -1,6 +1,6 @@
 /**
- * Finds the folders in which the restores of version 0.4 kept a newcomer: `.merging-*` beside the backups, or in the
- * temporary directory if those were read-only. After an interruption, such a folder may have the only copy.
+ * Finds the folders in which the restores of version 0.4 kept a recreated stream: `.merging-*` beside the backups, or
+ * in the temporary directory if those were read-only. After an interruption, such a folder may have the only copy.
  */
 import { access, constants, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ export async function leftFolders(backups: string): Promise<LeftFolder[]> {
   const found: LeftFolder[] = [];
   for (const folder of folders) {
     for (const directory of await entriesOf(folder, '')) {
-      // The newcomer was deleted only after its copy was complete.
+      // The recreated stream was deleted only after its copy was complete.
       const backup = await readBackup(directory).catch(() => undefined);
       if (backup?.created === undefined) continue;
       found.push({ directory, backup, stream: backup.parts[0].config.name!, created: backup.created });

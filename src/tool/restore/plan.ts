@@ -121,7 +121,7 @@ export function isFeasible({ refusals }: Unit<Member>): boolean {
 function rankOf(member: Member): number {
   if (isBrokers(member)) return member.name === MQTT_GATE_STREAM ? 1 : 0;
   if (takesDeadLetters(member.config)) return 2;
-  return member.occupant.kind === 'newcomer' && feedsOf(member.config).length > 0 ? 3 : 4;
+  return member.occupant.kind === 'recreated' && feedsOf(member.config).length > 0 ? 3 : 4;
 }
 
 function unitsOf<M extends Member>(all: readonly M[]): M[][] {
@@ -198,7 +198,7 @@ function withPauseForLetters<M extends Member>(steps: readonly Step<M>[]): reado
 }
 
 function actionOf({ occupant }: Member): Step<Member>['action'] {
-  if (occupant.kind !== 'newcomer') return ACTIONS[occupant.kind];
+  if (occupant.kind !== 'recreated') return ACTIONS[occupant.kind];
   return occupant.info.state.last_seq > 0 ? 'merge' : 'replace';
 }
 
@@ -210,7 +210,7 @@ function obstaclesOf(member: Member, all: readonly Member[], options: PlanOption
     return [{ reason: new AdvisedError(refusal, MAKING_WAY), remedy: 'other name' }];
   }
   const found: Obstacle[] = [];
-  if ((occupant.kind === 'newcomer' || occupant.kind === 'written') && !member.isBegun)
+  if ((occupant.kind === 'recreated' || occupant.kind === 'written') && !member.isBegun)
     found.push(...member.followers.flatMap((follower) => harmOfMerge(member, occupant.info, follower, options) ?? []));
   if (occupant.kind === 'written')
     found.push({ reason: `the name ${name} is taken by another stream, which has stored messages`, remedy: 'merge' });

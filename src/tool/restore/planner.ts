@@ -43,7 +43,7 @@ export function obstacleOf(reason: unknown): Obstacle {
 }
 
 function isOccupied(members: readonly Member[]): boolean {
-  return members.some(({ occupant }) => occupant.kind === 'newcomer' || occupant.kind === 'written');
+  return members.some(({ occupant }) => occupant.kind === 'recreated' || occupant.kind === 'written');
 }
 
 export class Planner {
@@ -166,7 +166,7 @@ export class Planner {
 
   async #withFollowers(found: Survey): Promise<Partial<Member>> {
     const { occupant } = found;
-    if (occupant.kind !== 'newcomer' && occupant.kind !== 'written') return found;
+    if (occupant.kind !== 'recreated' && occupant.kind !== 'written') return found;
     const { streams } = await this.rehearsal();
     return { ...found, followers: await followersOf(await this.#context.api(), occupant.info, streams) };
   }

@@ -1,6 +1,7 @@
 /**
- * Tells whether the stream that a restore finds under its name is a *newcomer*: one that programs or the MQTT broker have
- * created again, before its backup was restored. Only such a stream makes way, and only on the proof of its identity.
+ * Tells whether the stream that a restore finds under its name is *recreated*: programs or the MQTT broker have
+ * created it again, before its backup was restored. Only such a stream makes way, and only on the proof of its
+ * identity.
  */
 import type { StreamInfo, StreamState } from '@nats-io/jetstream';
 import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
@@ -37,8 +38,8 @@ export const MAKING_WAY =
 export type Occupant =
   | { readonly kind: 'none' }
   /** `holdings`: the names of those whose content it has, because a restore that failed has put it back. */
-  | { readonly kind: 'newcomer'; readonly info: StreamInfo; readonly holdings: readonly string[] }
-  /** A newcomer with messages, which needs `--merge`. */
+  | { readonly kind: 'recreated'; readonly info: StreamInfo; readonly holdings: readonly string[] }
+  /** A recreated stream with messages, which needs `--merge`. */
   | { readonly kind: 'written'; readonly info: StreamInfo }
   /** It has the backup's messages already. */
   | { readonly kind: 'restored'; readonly info: StreamInfo; readonly ancestors: readonly Ancestor[] }
@@ -49,7 +50,7 @@ export type Occupant =
 
 interface Wish {
   readonly backup: Backup;
-  /** The user allows a newcomer with messages. The broker's streams may always have some. */
+  /** The user allows a recreated stream with messages. The broker's streams may always have some. */
   readonly merges: boolean;
 }
 
@@ -83,7 +84,7 @@ async function classify(
   if (wasRestored(info, all, backup)) return { kind: 'restored', info, ancestors: all };
   const holdings = all.map(([identity]) => identity).filter((identity) => identity.startsWith(HOLDING_PREFIX));
   const ancestors = all.filter(([identity]) => !holdings.includes(identity));
-  if (!isNewcomer(info, ancestors, backup)) return { kind: 'other' };
+  if (!isRecreated(info, ancestors, backup)) return { kind: 'other' };
   const { config, state } = info as { readonly config: StreamDocument; readonly state: StreamState };
   // A mirror also skips sequences, and those hold nothing to keep.
   const isUsed = (config.mirror === undefined ? state.last_seq : state.messages) > 0;
@@ -92,18 +93,18 @@ async function classify(
   if (isUsed && !isBegun && feedsOf(config).length > 0) return { kind: 'other', usedCopy: info };
   if (isUsed && !isBegun && feedsOf(wanted).length > 0) return { kind: 'other' };
   if (await isOwedMessages(api, config)) return { kind: 'other' };
-  if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'newcomer', info, holdings };
+  if (merges || isBegun || wanted.name!.startsWith(MQTT_STREAM_PREFIX)) return { kind: 'recreated', info, holdings };
   const subjectsOf = ({ subjects = [] }: StreamDocument): string => subjects.toSorted().join(' ');
   // It has been in use long enough to be rescued, or is meant for something else.
   if (!hasOneIdentity(config, ancestors) || subjectsOf(config) !== subjectsOf(wanted)) return { kind: 'other' };
-  return isUsed ? { kind: 'written', info } : { kind: 'newcomer', info, holdings };
+  return isUsed ? { kind: 'written', info } : { kind: 'recreated', info, holdings };
 }
 
 /**
  * A stream's first identity derives from its creation time, so one that was restored or imported begins with another.
  * And the original is older than the backup's last message, even if the backup doesn't say when it was created.
  */
-function isNewcomer({ created, config, state }: StreamInfo, ancestors: readonly Ancestor[], backup: Backup): boolean {
+function isRecreated({ created, config, state }: StreamInfo, ancestors: readonly Ancestor[], backup: Backup): boolean {
   if (hasOneIdentity(config, ancestors) && state.last_seq === 0) return true;
   const beganEmpty = hasOneIdentity(config, ancestors) || ancestors[0]![0] === shortHash(created);
   return beganEmpty && isAfter(backup, created) && (state.messages === 0 || isAfter(backup, state.first_ts));

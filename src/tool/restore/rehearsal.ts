@@ -30,7 +30,7 @@ interface Sized {
 }
 
 /** The running stream that would make way. */
-export interface Newcomer {
+export interface RecreatedStream {
   readonly info: StreamInfo;
   /** False if the merge is only rehearsed to see whether it can be advised. */
   readonly isAskedFor: boolean;
@@ -128,11 +128,11 @@ export class Rehearsal {
   }
 
   /** @throws {ToolError} if it would be refused */
-  async restore(config: StreamDocument, run: Run, newcomer: Newcomer | undefined): Promise<void> {
-    this.#place(newcomer ? withSubjectsOf(newcomer.info, config, run) : config, run, newcomer);
-    if (newcomer?.plan !== undefined) {
-      const { merged, held } = await newcomer.plan();
-      await tryMerge(await this.#context.api(), newcomer.info, merged, held, newcomer.isAskedFor);
+  async restore(config: StreamDocument, run: Run, recreated: RecreatedStream | undefined): Promise<void> {
+    this.#place(recreated ? withSubjectsOf(recreated.info, config, run) : config, run, recreated);
+    if (recreated?.plan !== undefined) {
+      const { merged, held } = await recreated.plan();
+      await tryMerge(await this.#context.api(), recreated.info, merged, held, recreated.isAskedFor);
     }
   }
 
@@ -155,11 +155,11 @@ export class Rehearsal {
   }
 
   /** Counts the stream as restored. @throws {ToolError} if it doesn't fit beside the others */
-  #place(config: StreamDocument, { backup }: Run, newcomer: Newcomer | undefined): void {
-    const replaces = newcomer !== undefined;
-    const newerBytes = newcomer?.info.state.bytes ?? 0;
-    const holding = newcomer?.needsHolding
-      ? { config: holdingConfig(newcomer.info, config.name!, newerBytes), bytes: newerBytes }
+  #place(config: StreamDocument, { backup }: Run, recreated: RecreatedStream | undefined): void {
+    const replaces = recreated !== undefined;
+    const newerBytes = recreated?.info.state.bytes ?? 0;
+    const holding = recreated?.needsHolding
+      ? { config: holdingConfig(recreated.info, config.name!, newerBytes), bytes: newerBytes }
       : undefined;
     const noCapacity = holding && (this.#conflict(holding.config) ?? this.#lack(holding.config, sizeOf(holding)));
     if (noCapacity !== undefined)

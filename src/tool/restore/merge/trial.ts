@@ -37,20 +37,20 @@ const RESTORE_FAILED = 10062;
  */
 export async function tryMerge(
   api: ApiClient,
-  newcomer: StreamInfo,
+  recreated: StreamInfo,
   merged: Merged,
   held: readonly BackupConsumer[],
   isAskedFor: boolean,
 ): Promise<void> {
-  const { name } = newcomer.config;
-  const hasMessages = newcomer.state.messages > 0;
+  const { name } = recreated.config;
+  const hasMessages = recreated.state.messages > 0;
   await tryReplacing(api, name, merged.config);
-  if (hasMessages) await tryHolding(api, newcomer);
+  if (hasMessages) await tryHolding(api, recreated);
   const content = await merged.content();
   const consumers = content.consumers.map(idle);
   // An empty stream is put back if its restore fails, which is cheaper than sending each backup twice.
-  if (!hasMessages && newcomer.state.consumer_count === 0) return;
-  const extra = notesOf(hasMessages ? held : [], { created: newcomer.created, state: content.state });
+  if (!hasMessages && recreated.state.consumer_count === 0) return;
+  const extra = notesOf(hasMessages ? held : [], { created: recreated.created, state: content.state });
   async function* messages(): Messages {
     let timestampUs = 0;
     for await (const some of hasMessages && isAskedFor ? content.messages : []) {
@@ -60,7 +60,7 @@ export async function tryMerge(
     yield extra.notes.map((note) => ({ ...note, timestampUs: Math.max(note.timestampUs, timestampUs) }));
   }
   const archive = encodeArchive({ ...content, consumers, messages: messages() });
-  const config = trialConfig(newcomer, merged.config, extra);
+  const config = trialConfig(recreated, merged.config, extra);
   await sendArchive(api, config.name!, { config, state: content.state, trial: true }, archive).catch(
     (error: unknown) => {
       // nats-server knows no trials, and the name is in use if another run has come further.
@@ -98,10 +98,10 @@ async function tryHolding(api: ApiClient, { config: { name }, created }: StreamI
  * The trial has the name of the holding stream. Beside the running stream, it reserves as much as the holding stream and
  * the result will together.
  */
-function trialConfig(newcomer: StreamInfo, config: StreamDocument, extra: ReturnType<typeof notesOf>): StreamDocument {
-  const { name, subjects } = holdingConfig(newcomer, newcomer.config.name, 0);
-  const growth = Math.max(0, limitOf(config.max_bytes) - Math.max(0, newcomer.config.max_bytes));
-  const maxBytes = Math.min(limitOf(config.max_bytes), newcomer.state.bytes + growth) + extra.bytes;
+function trialConfig(recreated: StreamInfo, config: StreamDocument, extra: ReturnType<typeof notesOf>): StreamDocument {
+  const { name, subjects } = holdingConfig(recreated, recreated.config.name, 0);
+  const growth = Math.max(0, limitOf(config.max_bytes) - Math.max(0, recreated.config.max_bytes));
+  const maxBytes = Math.min(limitOf(config.max_bytes), recreated.state.bytes + growth) + extra.bytes;
   const orNone = (limit: number): number => (limit === Infinity ? -1 : limit);
   return {
     ...detached(config),
