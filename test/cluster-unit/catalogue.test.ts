@@ -403,7 +403,7 @@ test('only a recorded deletion makes a group deleted, and the latest 4,096 are r
   );
 });
 
-test('a salvage records no deletion for a stream that a namesake has displaced', () => {
+test('a salvage records no deletion for a stream that one of the same name has displaced', () => {
   const { state } = machine();
   state.apply({ op: 'create', assignment: assignment('S', 2) });
   completeCatalogue(state, { labelled: [assignment('S', 3)], nextGroup: 4 as GroupId });

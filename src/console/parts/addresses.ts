@@ -3,7 +3,10 @@
  * account.
  */
 
-/** The creation times that tell namesakes apart. They go with each request, once the page knows them (identity.ts). */
+/**
+ * The creation times that tell streams or consumers of the same name apart. They go with each request, once the page
+ * knows them (identity.ts).
+ */
 export type Identity = Partial<Record<'created' | 'consumerCreated', string>>;
 export type StreamName = Readonly<Record<'account' | 'stream', string>> & Identity;
 export type ConsumerName = Readonly<Record<'account' | 'stream' | 'consumer', string>> & Identity;

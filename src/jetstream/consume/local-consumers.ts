@@ -62,7 +62,7 @@ export class LocalConsumers {
         this.#ack.sentAfter = sentAfter;
         const addressee = this.#borders.addresseeOf(account, address, note?.sender);
         this.#ack.isAmbiguous = addressee === 'either';
-        return addressee === 'namesake' || this.#handleAck(consumers, address, parts, reply);
+        return addressee === 'foreign' || this.#handleAck(consumers, address, parts, reply);
       }
       case 'next':
         if (note?.replaces === true) consumers.withdrawPulls(address.consumer, reply, note.received);

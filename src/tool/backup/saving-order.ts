@@ -153,22 +153,22 @@ async function linkCopies(members: readonly Member[]): Promise<void> {
 }
 
 /**
- * A configuration doesn't say to which account an import leads. Namesakes are told apart by what the copy has taken, since
- * false links could form a cycle. If that proves nothing, all of them count.
+ * A configuration doesn't say to which account an import leads. Same-named streams are told apart by what the copy has
+ * taken, since false links could form a cycle. If that proves nothing, all of them count.
  */
-async function originsAmong(namesakes: readonly Member[], copy: Member): Promise<readonly Member[]> {
+async function originsAmong(sameNamed: readonly Member[], copy: Member): Promise<readonly Member[]> {
   // A stream may have several sources of one name, and not have copied from each yet.
-  if (namesakes.length < 2 || copy.info.config.mirror === undefined) return namesakes;
+  if (sameNamed.length < 2 || copy.info.config.mirror === undefined) return sameNamed;
   try {
     const lineage = await lineageOf(await copy.account.context.api(), copy.info);
-    const proven = await mapConcurrently(namesakes, async (each) => {
+    const proven = await mapConcurrently(sameNamed, async (each) => {
       const [identity] = (await ancestorsOf(await each.account.context.api(), each.info)).at(-1) ?? [];
       return hasCopied(lineage, identity) ? [each] : [];
     });
-    return proven.flat().length > 0 ? proven.flat() : namesakes;
+    return proven.flat().length > 0 ? proven.flat() : sameNamed;
   } catch {
     // The stream that doesn't answer reports that when it is saved.
-    return namesakes;
+    return sameNamed;
   }
 }
 

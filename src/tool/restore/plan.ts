@@ -129,20 +129,20 @@ function unitsOf<M extends Member>(all: readonly M[]): M[][] {
   const linkable = ranked.filter((each) => !standsAlone(each, all));
   const byName = new Map<string, M[]>();
   for (const member of linkable) byName.set(member.name, [...(byName.get(member.name) ?? []), member]);
-  const namesakesOf = ({ origins, config }: M): M[] =>
+  const sameNamedAs = ({ origins, config }: M): M[] =>
     [...new Set([...origins, ...feedsOf(config).map(({ name }) => name)])].flatMap((name) => byName.get(name) ?? []);
   const brokers = linkable.filter(isBrokers);
   const neighbours = new Map(all.map((member): [M, M[]] => [member, []]));
   for (const member of linkable) {
     const ownBrokers = isBrokers(member) ? brokers.filter(({ account }) => account === member.account) : [];
-    for (const other of [...namesakesOf(member).filter((each) => copies(member, each)), ...ownBrokers]) {
+    for (const other of [...sameNamedAs(member).filter((each) => copies(member, each)), ...ownBrokers]) {
       neighbours.get(member)!.push(other);
       neighbours.get(other)!.push(member);
     }
   }
   // An external origin may be in this account after all, by way of imports.
   const ordered = inOrder(ranked, (member) =>
-    namesakesOf(member).filter((each) => each.account === member.account || copies(member, each)),
+    sameNamedAs(member).filter((each) => each.account === member.account || copies(member, each)),
   );
   const units = new Map<M, M[]>();
   for (const member of ordered) {

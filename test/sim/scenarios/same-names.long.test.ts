@@ -85,7 +85,7 @@ scenario('acks pass a hub that has deleted its own stream of that name', { ...HU
 
 const IMPORTING = { nodes: 3, app: EXPORTS, accounts: GUEST_ACCOUNT };
 
-scenario("a stream doesn't refuse the acks for its namesake in another account", IMPORTING, async (stage) => {
+scenario("a stream doesn't refuse the acks for a same-named one in another account", IMPORTING, async (stage) => {
   const [app, guest] = [stage.operator.admin, stage.client('guest', { user: 'guest' })];
   for (const client of [app, guest]) {
     await createStream(stage, 'S', { subjects: [client.user], num_replicas: 3 }, client);
@@ -113,7 +113,7 @@ scenario('a mirror of a far stream is no alternate for the one with its name', {
 });
 
 scenario(
-  "a consumer that starts at the time of a namesake's delivery gets that message",
+  "a consumer that starts at the time of a same-named stream's delivery gets that message",
   { ...HUB, nodes: 1 },
   async (stage) => {
     const { west, east } = await mirrored(stage, ['job']);
@@ -145,7 +145,7 @@ scenario(
   },
 );
 
-scenario('a hub remembers a namesake whose link has ended', { ...HUB, nodes: 3 }, async (stage) => {
+scenario('a hub remembers a same-named stream whose link has ended', { ...HUB, nodes: 3 }, async (stage) => {
   const { hub, west, east } = await mirrored(stage, ['job']);
   await createStream(stage, 'ALONE');
   await hub.request('ALONE', 'job');
@@ -173,7 +173,7 @@ scenario("acks for removed messages keep an edge's consumer active", { ...HUB, n
   assert.equal((await api<ConsumerInfo>(west, 'CONSUMER.INFO.S.C'))?.num_pending, 2);
 });
 
-scenario("a namesake's ack for a removed message covers no earlier ones", IMPORTING, async (stage) => {
+scenario("a same-named stream's ack for a removed message covers no earlier ones", IMPORTING, async (stage) => {
   const [app, guest] = [stage.operator.admin, stage.client('guest', { user: 'guest' })];
   let jobs: Message[] = [];
   for (const client of [app, guest]) {

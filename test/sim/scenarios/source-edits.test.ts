@@ -94,18 +94,22 @@ scenario(
   },
 );
 
-scenario('a close begins with a queue that copies its namesake at another site', { nodes: 1 }, async (stage) => {
-  const shop = new Shop(stage);
-  await shop.create({
-    A: { ...ORIGIN, retention: 'interest', sources: [originIn('west', 'A')] },
-    B: { ...from(), retention: 'interest' },
-    T: { sources: [{ name: 'B' }] },
-  });
-  await publish(stage);
-  await stage.operator.admin.request('A.1', 'A.1');
-  assert.doesNotMatch(await shop.run('stream close --all'), /keeps messages/);
-  await assertHolds(stage, 'A.1');
-});
+scenario(
+  'a close begins with a queue that copies one of the same name at another site',
+  { nodes: 1 },
+  async (stage) => {
+    const shop = new Shop(stage);
+    await shop.create({
+      A: { ...ORIGIN, retention: 'interest', sources: [originIn('west', 'A')] },
+      B: { ...from(), retention: 'interest' },
+      T: { sources: [{ name: 'B' }] },
+    });
+    await publish(stage);
+    await stage.operator.admin.request('A.1', 'A.1');
+    assert.doesNotMatch(await shop.run('stream close --all'), /keeps messages/);
+    await assertHolds(stage, 'A.1');
+  },
+);
 
 scenario('a new start sequence is obeyed once, also by the next leader', { nodes: 3 }, async (stage) => {
   await createStream(stage, 'A', ORIGIN);

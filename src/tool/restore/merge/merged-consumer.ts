@@ -1,7 +1,7 @@
 /**
  * Gives a consumer of the running stream its position in the merged one. It gets exactly the messages that it has not
- * finished: of the backup, those that its namesake there had left, and of the newer ones, those that it has left itself.
- * Unfinished messages that lie before finished ones are listed as passed over, and are delivered first.
+ * finished: of the backup, those that the consumer of its name there had left, and of the newer ones, those that it has
+ * left itself. Unfinished messages that lie before finished ones are listed as passed over, and are delivered first.
  */
 import type { ConsumerConfig } from '@nats-io/jetstream';
 import type { ArchivedMessage } from '../../../archive/index.ts';
@@ -59,7 +59,10 @@ export class MergedConsumer {
   readonly #config: ConsumerConfig;
   /** The MQTT broker's consumers never refuse a merge. The backup's stays, and a message may come twice. */
   readonly #isLenient: boolean;
-  /** True if the running consumer was created to skip messages that its namesake would have got, and has got none. */
+  /**
+   * True if the running consumer was created to skip messages that the backup's consumer would have got, and has got
+   * none.
+   */
   readonly #isUnused: boolean;
   /** The messages that are to be delivered for the first time, in the merged stream. One more than may be listed. */
   readonly #waiting: number[] = [];
@@ -69,10 +72,10 @@ export class MergedConsumer {
   #lacksFilter = false;
 
   /** @throws {InexactMerge} */
-  constructor({ name, json }: BackupConsumer, namesake: BackupConsumer | undefined, isLenient: boolean) {
+  constructor({ name, json }: BackupConsumer, sameNamed: BackupConsumer | undefined, isLenient: boolean) {
     this.#name = name;
     this.#running = new Side(json as ConsumerJson);
-    this.#older = namesake && new Side(namesake.json as ConsumerJson);
+    this.#older = sameNamed && new Side(sameNamed.json as ConsumerJson);
     this.#isLenient = isLenient;
     const [older, running] = [this.#older?.config, this.#running.config];
     this.#config = isLenient ? (older ?? running) : mergedConsumerConfig(name, older, running);

@@ -43,7 +43,9 @@ export async function merge(
   return merged;
 }
 
-/** A stream that has never had a message gives way to the backup, and so does each consumer with a namesake there. */
+/**
+ * A stream that has never had a message gives way to the backup, and so does each consumer whose name is in the backup.
+ */
 function withConsumers(older: Merged, { consumers }: Newer): Merged {
   async function content(): Promise<ArchiveContent> {
     const before = await older.content();

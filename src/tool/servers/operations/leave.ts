@@ -94,10 +94,10 @@ async function watchFromOthers({ id, name }: AnsweringServer, deadlineMs: number
       } catch {
         all = undefined;
       }
-      const namesake = all?.find(({ server }) => server.name === name);
+      const sameNamed = all?.find(({ server }) => server.name === name);
       const isLinked = all?.some(({ statsz }) => statsz.routes?.some((route) => route.name === name));
       // A service manager may have started it again already.
-      if (namesake === undefined ? isLinked === false : namesake.server.id !== id) return;
+      if (sameNamed === undefined ? isLinked === false : sameNamed.server.id !== id) return;
       await delay(LEAVE_POLL_MS);
     } while (performance.now() < deadlineMs);
   } finally {

@@ -194,8 +194,8 @@ class EffectTrial {
   async #intrusion(): Promise<void> {
     const stage = this.#stage;
     const owner = this.#random.pick(ACTORS);
-    const namesakes = ACTORS.filter(({ name }) => name === owner.name);
-    const intruder = this.#random.pick(this.#random.chance(0.7) ? namesakes : ACTORS);
+    const sameNamed = ACTORS.filter(({ name }) => name === owner.name);
+    const intruder = this.#random.pick(this.#random.chance(0.7) ? sameNamed : ACTORS);
     const filter = this.#random.pick(['lamp.*', 'door.*', '*.*']);
     if (!this.#users.maySubscribe(owner.id, filter)) return;
     const clientId = this.#name('device');
