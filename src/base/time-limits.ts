@@ -61,7 +61,9 @@ export const LOG_PERIOD_MS = 5 * SECOND_MS;
 
 /** A disk has *stalled* when a request has waited this long. Its node is then unfit to lead. */
 export const DISK_STALL_MS = 2 * SECOND_MS;
-/** It has *paused* after this part of that time. Its node then avoids it where that is free, but moves nothing. */
+/**
+ * A disk has *paused* when a request has waited this long. Its node avoids waiting for it, but keeps its leaderships.
+ */
 export const DISK_PAUSE_MS = DISK_STALL_MS / 4;
 /** Longest time for which a slice of long work holds the event loop. */
 export const SLICE_MS = 5;

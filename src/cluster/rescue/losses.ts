@@ -117,8 +117,8 @@ export function checkCapacity(losses: readonly Loss[], alternative = ', and then
     const bytes = own.reduce((sum, loss) => sum + loss.bytes, overdrawnBytes);
     if (bytes <= availableBytes) continue;
     throw new RescueObstacle(
-      `${node} lacks ${bytes - availableBytes} bytes to set aside messages of another history: free them or enlarge its ` +
-        `volume, or stop ${node} to keep its disk as it is${alternative}`,
+      `${node} lacks ${bytes - availableBytes} bytes to set aside messages of another history: free them or ` +
+        `enlarge its volume, or stop ${node} to keep its disk as it is${alternative}`,
     );
   }
 }

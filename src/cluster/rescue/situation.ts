@@ -151,7 +151,8 @@ function isStopped(stream: DiagnosedStream, surveys: Surveys): boolean {
   if (canElect) return false;
   // Without any data, a memory stream starts again as soon as all its nodes answer.
   if (storage === 'memory' && copies.length === 0 && holders.every((node) => surveys.has(node))) return false;
-  // A node that has lost promises distrusts all its groups alike, so its meta group stands for those that are closed.
+  // A closed replica's condition is unknown. A node that has lost synced data marks all its groups as repairing, so its
+  // meta group shows whether the replica will vote.
   const willVote = (node: NodeId): boolean => {
     if (conditions.get(node) !== 'closed') return conditions.get(node) === 'whole';
     return storage === 'file' && copies.includes(node) && surveys.get(node)!.open[META_GROUP]?.condition === 'whole';
