@@ -178,9 +178,7 @@ export class LeaderRoute {
   waitingBegan(task: LeaderTask, lane: Lane): void {
     this.#waitingBytes += task.bytes;
     this.#waitingTasks++;
-    const lanes = this.#lanes.get(lane.group);
-    if (lanes === undefined) this.#lanes.set(lane.group, new Set([lane]));
-    else lanes.add(lane);
+    this.#lanes.getOrInsert(lane.group, new Set()).add(lane);
     this.#scheduleRetry();
   }
 

@@ -78,8 +78,7 @@ export class LocalStreams {
     const now = ready();
     if (now !== undefined) return Promise.resolve(now);
     return new Promise((resolve) => {
-      const watchers = this.#watchers.get(group) ?? new Set();
-      this.#watchers.set(group, watchers);
+      const watchers = this.#watchers.getOrInsert(group, new Set());
       const finish = (local: LocalStream | undefined): void => {
         watchers.delete(look);
         if (watchers.size === 0) this.#watchers.delete(group);

@@ -72,12 +72,10 @@ export class Delegates implements InterestWatcher {
 
   /** Call it when a connection to a hub is open, and the returned function when it is closed. */
   linked(cluster: string): () => void {
-    let hub = this.#hubs.get(cluster);
-    if (hub === undefined) {
+    const hub = this.#hubs.getOrInsertComputed(cluster, () => {
       const hash = shortHash(cluster);
-      hub = { hash, links: 0, unlink: this.#announce(LINKED + hash), withdraw: undefined, cease: undefined };
-      this.#hubs.set(cluster, hub);
-    }
+      return { hash, links: 0, unlink: this.#announce(LINKED + hash), withdraw: undefined, cease: undefined };
+    });
     hub.links++;
     this.#review(hub);
     return () => {

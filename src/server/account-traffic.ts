@@ -57,7 +57,5 @@ export function noTotals(): ConnectionTotals {
 }
 
 function totalsOf(sums: Map<string | undefined, ConnectionTotals>, account: string | undefined): ConnectionTotals {
-  let totals = sums.get(account);
-  if (totals === undefined) sums.set(account, (totals = noTotals()));
-  return totals;
+  return sums.getOrInsertComputed(account, noTotals);
 }

@@ -17,9 +17,7 @@ export function reviewLogins(frontEnd: FrontEnd, { accounts, operator }: Securit
   for (const connection of frontEnd.connections()) {
     const account = connection.identity?.account;
     if (account === undefined || (limits.get(account) ?? -1) < 0) continue;
-    const others = clients.get(account);
-    if (others === undefined) clients.set(account, [connection]);
-    else others.push(connection);
+    clients.getOrInsert(account, []).push(connection);
   }
   for (const [account, connections] of clients) closeSurplus(connections, limits.get(account)!);
 }

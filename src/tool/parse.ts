@@ -86,9 +86,7 @@ class WordReader {
   }
 
   #give(key: string, value: string): void {
-    const texts = this.#texts.get(key);
-    if (texts === undefined) this.#texts.set(key, [value]);
-    else texts.push(value);
+    this.#texts.getOrInsert(key, []).push(value);
   }
 
   values(): Readonly<Record<string, unknown>> {

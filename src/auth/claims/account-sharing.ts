@@ -48,7 +48,7 @@ export function shareAccounts(
     if (exporter === undefined || offered === undefined) return false;
     if (!flagIn(offered, 'token_req')) return true;
     if (!isActivated({ imported, importer, exporter, offered, nowSeconds })) return false;
-    importers.set(offered, (importers.get(offered) ?? new Set<string>()).add(importer.key));
+    importers.getOrInsert(offered, new Set()).add(importer.key);
     return true;
   };
   const activated = new Map(

@@ -115,10 +115,10 @@ export class Doors {
   }
 
   #door(name: DoorName): Door {
-    const door =
-      this.#doors.get(name) ?? new Door(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts);
-    this.#doors.set(name, door);
-    return door;
+    return this.#doors.getOrInsertComputed(
+      name,
+      () => new Door(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts),
+    );
   }
 
   #warnOfUsersWithoutProof(): void {

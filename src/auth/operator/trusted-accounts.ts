@@ -64,12 +64,9 @@ export class TrustedAccounts {
   async lookup(account: string): Promise<Resolved<AccountClaims>> {
     const known = this.current(account);
     if (known !== undefined) return known;
-    let lookup = this.#lookups.get(account);
-    if (lookup === undefined) {
-      lookup = this.#find(account).finally(() => this.#lookups.delete(account));
-      this.#lookups.set(account, lookup);
-    }
-    return lookup;
+    return this.#lookups.getOrInsertComputed(account, () =>
+      this.#find(account).finally(() => this.#lookups.delete(account)),
+    );
   }
 
   /** Accepts new claims. Returns the reason if they are not valid. */

@@ -23,8 +23,7 @@ export class NamedLocks {
   }
 
   async #run<T>(name: string, task: () => Promise<T>, weight: number): Promise<T> {
-    let lock = this.#locks.get(name);
-    if (lock === undefined) this.#locks.set(name, (lock = new Semaphore(WHOLE_LOCK)));
+    const lock = this.#locks.getOrInsertComputed(name, () => new Semaphore(WHOLE_LOCK));
     try {
       return await lock.run(task, weight);
     } finally {

@@ -112,7 +112,7 @@ export class PendingConnections {
     }
     const pending: PendingConnection = { host, timer, leave, hasClosed: false, evicted: undefined };
     this.#waiting.set(socket, pending);
-    this.#byHost.set(host, (this.#byHost.get(host) ?? new Set<PendingSocket>()).add(socket));
+    this.#byHost.getOrInsert(host, new Set()).add(socket);
     socket.once('close', leave);
     if (this.#waiting.size > this.#share) overShare.add(this);
     if ((descriptorOf(socket) ?? Infinity) >= this.#shortFrom) for (const port of overShare) port.#giveBack();

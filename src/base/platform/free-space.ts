@@ -48,9 +48,7 @@ export function volumeSpace({ blocks, bavail }: FileSystemFacts, fragment: numbe
 }
 
 function fragmentBytes(directory: string, facts: FileSystemFacts): number {
-  let bytes = fragments.get(directory);
-  if (bytes === undefined) fragments.set(directory, (bytes = fragmentSize(facts, () => totalKibibytes(directory))));
-  return bytes;
+  return fragments.getOrInsertComputed(directory, () => fragmentSize(facts, () => totalKibibytes(directory)));
 }
 
 /**

@@ -8,12 +8,9 @@ const underWay = new Map<string, Promise<readonly string[]>>();
 
 /** All IP addresses of a name, in the system's order. @throws the resolver's error */
 export function resolveAll(host: string): Promise<readonly string[]> {
-  let found = underWay.get(host);
-  if (found === undefined) {
-    found = lookup(host, { all: true })
+  return underWay.getOrInsertComputed(host, () =>
+    lookup(host, { all: true })
       .then((entries) => entries.map(({ address }) => address))
-      .finally(() => underWay.delete(host));
-    underWay.set(host, found);
-  }
-  return found;
+      .finally(() => underWay.delete(host)),
+  );
 }

@@ -11,8 +11,7 @@ export class StreamSubjects {
   change(previous: StreamAssignment | undefined, current: StreamAssignment | undefined): void {
     if (previous?.config === current?.config) return;
     const { account, name } = (current ?? previous)!;
-    let index = this.#accounts.get(account);
-    if (index === undefined) this.#accounts.set(account, (index = new SubjectOwners()));
+    const index = this.#accounts.getOrInsertComputed(account, () => new SubjectOwners());
     if (previous !== undefined) index.remove(name, subjectsOf(previous));
     if (current !== undefined) index.add(name, subjectsOf(current));
     if (index.isEmpty) this.#accounts.delete(account);

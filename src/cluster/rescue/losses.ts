@@ -51,7 +51,7 @@ export async function weighChallengers({ stopped }: Situation, surveys: Surveys,
     if (challenger === undefined || storage !== 'file') continue;
     const { promisedUs: newerUs = 0 } = await ask(challenger, 'weigh', { group });
     const { promisedUs: olderUs = Infinity } = await ask(best!, 'weigh', { group });
-    if (newerUs > olderUs) won.set(challenger, (won.get(challenger) ?? new Set<GroupId>()).add(group));
+    if (newerUs > olderUs) won.getOrInsert(challenger, new Set()).add(group);
   }
   return new Map(Array.from(surveys, ([node, survey]) => [node, { ...survey, outweighsIn: won.get(node) }]));
 }

@@ -73,7 +73,7 @@ export class DeadLetterRoute {
         const subject = message.toString('utf8', view.subjectStart, view.headersStart);
         results.set(letter, { kind: 'refused', problem: `no stream with millrace.accept_dead_letters has ${subject}` });
       } else {
-        parts.set(target, [...(parts.get(target) ?? []), letter]);
+        parts.getOrInsert(target, []).push(letter);
       }
     }
     const sending = Array.from(parts, async ([{ assignment }, letters]) => {
@@ -86,16 +86,13 @@ export class DeadLetterRoute {
 
   #targetsIn(account: string): readonly Target[] {
     if (!this.#options.hasJetStream(account)) return [];
-    let targets = this.#targets.get(account);
-    if (targets === undefined) {
-      targets = this.#options.cluster.catalogue.streams(account).flatMap((assignment) => {
+    return this.#targets.getOrInsertComputed(account, () =>
+      this.#options.cluster.catalogue.streams(account).flatMap((assignment) => {
         const { acceptsDeadLetters, restoring, subjects } = assignedConfig(assignment);
         const accepts = acceptsDeadLetters === true && restoring !== true;
         return accepts ? [{ assignment, subjects: new SubjectMatcher(subjects) }] : [];
-      });
-      this.#targets.set(account, targets);
-    }
-    return targets;
+      }),
+    );
   }
 
   async #storeIn({ group, name }: StreamAssignment, batch: DeadLetterBatch): Promise<readonly DeadLetterResult[]> {

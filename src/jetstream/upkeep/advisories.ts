@@ -208,12 +208,9 @@ export class Advisories {
   }
 
   #auditRoute(account: string): RouteHandle {
-    let route = this.#auditRoutes.get(account);
-    if (route === undefined) {
-      route = this.#options.router.openRoute(account, AUDIT_SUBJECT, () => undefined);
-      this.#auditRoutes.set(account, route);
-    }
-    return route;
+    return this.#auditRoutes.getOrInsertComputed(account, () =>
+      this.#options.router.openRoute(account, AUDIT_SUBJECT, () => undefined),
+    );
   }
 
   #publish(account: string, subject: string, type: string, fields: object): void {

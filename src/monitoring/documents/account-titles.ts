@@ -10,10 +10,9 @@ const known = new WeakMap<readonly AccountOptions[], ReadonlyMap<string, string>
 
 export function accountTitle(sources: Pick<MonitoringSources, 'accountOptions'>, name: string): string {
   const accounts = sources.accountOptions();
-  let titles = known.get(accounts);
-  if (titles === undefined) {
-    titles = new Map(accounts.flatMap((account) => (account.title ? [[account.name, account.title]] : [])));
-    known.set(accounts, titles);
-  }
+  const titles = known.getOrInsertComputed(
+    accounts,
+    () => new Map(accounts.flatMap((account) => (account.title ? [[account.name, account.title]] : []))),
+  );
   return titles.get(name) ?? name;
 }

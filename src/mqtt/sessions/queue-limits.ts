@@ -175,14 +175,9 @@ function limitOf(setting = -1): number {
 }
 
 function groupsOf(infos: readonly ConsumerInfo[]): QueueGroup[] {
-  const groups = new Map<string, [ConsumerInfo, ...ConsumerInfo[]]>();
-  for (const info of infos.toSorted((a, b) => lengthOf(b) - lengthOf(a))) {
-    const filters = (info.config.filter_subjects ?? []).toSorted().join(' ');
-    const group = groups.get(filters);
-    if (group === undefined) groups.set(filters, [info]);
-    else group.push(info);
-  }
-  return [...groups.values()];
+  const longestFirst = infos.toSorted((a, b) => lengthOf(b) - lengthOf(a));
+  const groups = Map.groupBy(longestFirst, ({ config }) => (config.filter_subjects ?? []).toSorted().join(' '));
+  return [...groups.values()] as [ConsumerInfo, ...ConsumerInfo[]][];
 }
 
 async function inBatches<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<R[]> {

@@ -137,9 +137,7 @@ export class Streams {
 
   /** The stream as it is at some time after the call. @throws {StoreError} */
   info(stream: string): Promise<StreamInfo> {
-    const shared = this.#infos.get(stream) ?? new SharedRun(() => this.#infoFromLeader(stream));
-    this.#infos.set(stream, shared);
-    return shared.run();
+    return this.#infos.getOrInsertComputed(stream, () => new SharedRun(() => this.#infoFromLeader(stream))).run();
   }
 
   /** @throws {StoreError} */

@@ -88,8 +88,7 @@ export class WorkerWait {
   #watch({ timeoutMs, isFixed, generation }: WorkerQuestion): Map<object, Watch> {
     const watches = new Map<object, Watch>();
     for (const [consumer, workload] of this.#workloads()) {
-      const workers = this.#workers.get(consumer) ?? new Workers();
-      this.#workers.set(consumer, workers);
+      const workers = this.#workers.getOrInsertComputed(consumer, () => new Workers());
       workers.update(workload, generation);
       const awaited = [...workload.open].flatMap(([seq, delivery]) => {
         const patienceMs = timeoutMs * (isFixed ? 1 : workers.patienceFor(seq));

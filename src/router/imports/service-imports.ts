@@ -75,8 +75,10 @@ export class ServiceImports {
    */
   add(accounts: Accounts, settings: ImportedSubject & ServiceSettings): () => void {
     const key = JSON.stringify([accounts.importer.name, accounts.exporter.name, settings.subject, settings.local]);
-    const wayBack = this.#inUse.get(key) ?? new WayBack(accounts, settings.response, this.#dependencies);
-    this.#inUse.set(key, wayBack);
+    const wayBack = this.#inUse.getOrInsertComputed(
+      key,
+      () => new WayBack(accounts, settings.response, this.#dependencies),
+    );
     wayBack.imports++;
     wayBack.replies.rule = settings.response;
     const service = new ServiceImport(wayBack, settings, this.#dependencies);
@@ -133,8 +135,10 @@ export class ServiceImports {
   /** Sends and receives notes about responders, until the returned function is called. */
   #exchangeNotes(wayBack: WayBack): () => void {
     const { exporter } = wayBack.accounts;
-    const responders = this.#responders.get(exporter) ?? new RemoteResponders(exporter, this.#dependencies);
-    this.#responders.set(exporter, responders);
+    const responders = this.#responders.getOrInsertComputed(
+      exporter,
+      () => new RemoteResponders(exporter, this.#dependencies),
+    );
     responders.imports++;
     const subject = `${wayBack.replies.prefix}*${MEASURED_SUFFIX}${NOTE_SUFFIX}`;
     const unsubscribe = exporter.add(wayBack, { subject, queue: NOTE_QUEUE });

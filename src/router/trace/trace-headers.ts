@@ -58,9 +58,7 @@ export function headerValues(block: Buffer): ReadonlyMap<string, readonly string
   const values = new Map<string, string[]>();
   for (const header of headersIn(block)) {
     const [name, value] = [fromByteString(header[0]), fromByteString(header[1]).trim()];
-    const others = values.get(name);
-    if (others === undefined) values.set(name, [value]);
-    else others.push(value);
+    values.getOrInsert(name, []).push(value);
   }
   return values;
 }

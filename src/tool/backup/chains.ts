@@ -62,8 +62,7 @@ export async function chainsIn(parent: string): Promise<ReadonlyMap<string, Chai
     const isLeftBehind = LEFT_BEHIND.test(entry) && (await holdsBackup(join(parent, entry)));
     const [, stem, hour, minute, second] = (isLeftBehind ? LEFT_BEHIND : RETIRED).exec(entry) ?? [];
     const name = stem ?? entry;
-    const chains = all.get(name) ?? { directory: join(parent, name), retired: [], leftBehind: [] };
-    all.set(name, chains);
+    const chains = all.getOrInsert(name, { directory: join(parent, name), retired: [], leftBehind: [] });
     if (isLeftBehind) chains.leftBehind.push(join(parent, entry));
     if (hour !== undefined)
       chains.retired.push({ directory: join(parent, entry), endMs: Date.parse(`${hour}:${minute!}:${second!}`) });

@@ -72,7 +72,7 @@ export async function manifestsIn(all: ReadonlyMap<string, Chains>): Promise<Man
     // An unreadable directory fails its own stream, and must not hold up the others.
     for (const file of await readdir(directory).catch(() => [])) {
       const id = MANIFEST_FILE.exec(file)?.slice(1).join(':');
-      if (id !== undefined) copies.set(id, [...(copies.get(id) ?? []), join(directory, file)]);
+      if (id !== undefined) copies.getOrInsert(id, []).push(join(directory, file));
     }
   });
   return [...copies].map(([id, paths]) => ({ id, paths: paths.sort() })).sort((a, b) => (a.id < b.id ? 1 : -1));

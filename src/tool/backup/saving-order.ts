@@ -135,9 +135,7 @@ function link(giver: Member, receiver: Member): void {
 
 /** Any origin but a queue keeps its messages, so its mirrors and sources fetch what they lack after a restore. */
 async function linkCopies(members: readonly Member[]): Promise<void> {
-  const byName = new Map<string, Member[]>();
-  for (const member of members)
-    byName.set(member.info.config.name, [...(byName.get(member.info.config.name) ?? []), member]);
+  const byName = Map.groupBy(members, ({ info }) => info.config.name);
   for (const member of members) {
     const { config } = member.info;
     for (const { name, external } of feedsOf(config)) {

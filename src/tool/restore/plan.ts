@@ -127,8 +127,7 @@ function rankOf(member: Member): number {
 function unitsOf<M extends Member>(all: readonly M[]): M[][] {
   const ranked = all.toSorted((a, b) => rankOf(a) - rankOf(b));
   const linkable = ranked.filter((each) => !standsAlone(each, all));
-  const byName = new Map<string, M[]>();
-  for (const member of linkable) byName.set(member.name, [...(byName.get(member.name) ?? []), member]);
+  const byName = Map.groupBy(linkable, ({ name }) => name);
   const sameNamedAs = ({ origins, config }: M): M[] =>
     [...new Set([...origins, ...feedsOf(config).map(({ name }) => name)])].flatMap((name) => byName.get(name) ?? []);
   const brokers = linkable.filter(isBrokers);

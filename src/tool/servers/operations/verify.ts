@@ -140,8 +140,7 @@ async function heldBy(servers: readonly AnsweringServer[], filter: object, conte
 
 /** Compares the replicas of each stream at the last log index that they have in common. Exported for its tests. */
 export function judge(held: readonly Held[]): readonly Verdict[] {
-  const groups = new Map<number, Held[]>();
-  for (const replica of held) groups.set(replica.group, [...(groups.get(replica.group) ?? []), replica]);
+  const groups = Map.groupBy(held, ({ group }) => group);
   const verdicts = [...groups.values()].map((replicas): Verdict => {
     const { account, stream } = replicas[0]!;
     // A replica that lags may not know the current members yet.

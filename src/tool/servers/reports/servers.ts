@@ -47,8 +47,7 @@ function serversReport(name: string, summary: string, sort: keyof typeof SERVER_
       return async () => {
         const found = (await statisticsToShow(context)).filter(isMeant(input));
         const rows = [...found].sort(SERVER_ORDERS[input.sort]).map((row) => {
-          const rate = rates.get(row.server.id) ?? { in: new Rate(), out: new Rate() };
-          rates.set(row.server.id, rate);
+          const rate = rates.getOrInsertComputed(row.server.id, () => ({ in: new Rate(), out: new Rate() }));
           const { received, sent } = row.statsz;
           return { ...row, rates: { in: rate.in.next(received.msgs), out: rate.out.next(sent.msgs) } };
         });
