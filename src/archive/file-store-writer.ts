@@ -6,7 +6,7 @@
  * A message is `u32 length | u64 sequence | u64 time (ns) | u16 subject length | subject | [u32 headers length |
  * headers] | payload | checksum`, little-endian.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { writeVarint } from '../base/bytes/byte-writing.ts';
 import type { ArchivedMessage } from './archive-reader.ts';
 import { highwayHash } from './highway-hash.ts';
@@ -110,7 +110,7 @@ export class FileStoreWriter {
 }
 
 function keyOf(text: string): Buffer {
-  return createHash('sha256').update(text).digest();
+  return hash('sha256', text, 'buffer');
 }
 
 function metaFiles(directory: string, key: string, json: object): Buffer {

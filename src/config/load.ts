@@ -2,7 +2,7 @@
  * Loads the server's options, at start and at every reload: the configuration file with its includes, then the command
  * line flags, which take precedence.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import type { LaunchSettings } from '../base/launch-protocol.ts';
@@ -48,7 +48,7 @@ export function loadOptions(inputs: LoadInputs): LoadedOptions {
   if (inputs.file !== undefined) {
     const readFile = inputs.readFile ?? ((path: string) => configText(readFileSync(path)));
     const text = readMain(inputs.file, readFile);
-    digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
+    digest = `sha256:${hash('sha256', text)}`;
     const root = parseConfig(text, inputs.file, { env: inputs.env, readFile }, problems);
     // After a syntax error the rest of the file is unknown, so errors about options would be misleading.
     problems.throwIfAny();

@@ -2,7 +2,7 @@
  * Performs the client's part of a WebSocket handshake with another server (RFC 6455, section 4.1), and the CONNECT
  * request to a proxy before it.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { formatAddress } from '../base/text/address.ts';
 import type { Runtime } from '../base/runtime.ts';
@@ -52,9 +52,7 @@ export async function upgradeToWebSocket(
   const [status = '', ...headers] = head.split('\r\n');
   if (!/^HTTP\/1\.1 101\b/.test(status)) throw new Error(`no WebSocket: ${status.slice(0, 100)}`);
   const accepted = headers.map((line) => /^sec-websocket-accept:\s*(\S+)/i.exec(line)?.[1]).find((value) => value);
-  const expected = createHash('sha1')
-    .update(key + KEY_SUFFIX)
-    .digest('base64');
+  const expected = hash('sha1', key + KEY_SUFFIX, 'base64');
   if (accepted !== expected) throw new Error('no WebSocket: the answer is not one to this request');
   const { WebSocketStream } = await import('../server/websocket/index.ts');
   const settings = { runtime, compression: false, unmasked: true, isClient: true, maxCompressedBytes: () => 0 };

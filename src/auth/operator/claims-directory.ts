@@ -3,7 +3,7 @@
  * its tools use. All files are read at the start and by `read`. Otherwise the claims are served from memory,
  * where each change takes effect at once, whatever the disk does.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -86,7 +86,7 @@ export class ClaimsDirectory {
   digest(): Buffer {
     const sum = Buffer.alloc(32);
     for (const jwt of this.#jwts.values()) {
-      const digest = createHash('sha256').update(jwt).digest();
+      const digest = hash('sha256', jwt, 'buffer');
       for (let i = 0; i < sum.length; i++) sum[i]! ^= digest[i]!;
     }
     return sum;

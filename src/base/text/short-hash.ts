@@ -1,5 +1,5 @@
 /** Derives short stand-ins for longer texts, such as the eight-character names that the protocol uses for servers. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { ALPHABET } from './random-token.ts';
 
 const HASH_BYTES = 8;
@@ -8,11 +8,11 @@ const NUMBER_BYTES = 6;
 
 /** Hash of a text, as eight letters and digits. */
 export function shortHash(text: string): string {
-  const digest = createHash('sha256').update(text).digest().subarray(0, HASH_BYTES);
+  const digest = hash('sha256', text, 'buffer').subarray(0, HASH_BYTES);
   return Array.from(digest, (byte) => ALPHABET[byte % ALPHABET.length]!).join('');
 }
 
 /** Hash of a text, as a whole number of 48 bits. */
 export function numericHash(text: string): number {
-  return createHash('sha256').update(text).digest().readUIntBE(0, NUMBER_BYTES);
+  return hash('sha256', text, 'buffer').readUIntBE(0, NUMBER_BYTES);
 }

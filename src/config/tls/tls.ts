@@ -3,7 +3,7 @@
  * the files are read together with the configuration, an invalid certificate fails the start or the reload, and not the
  * next client.
  */
-import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { parseDurationMs } from '../../base/time/go-duration.ts';
@@ -121,7 +121,7 @@ export const dialingTls: Reader<DialingTlsOptions> = ({ name, value, position, p
 /** A description without private keys, for comparisons and logs. */
 export function describeTls(given: TlsOptions | undefined): object | undefined {
   if (given === undefined) return undefined;
-  const digest = (pem: string): string => `sha256:${createHash('sha256').update(pem).digest('hex')}`;
+  const digest = (pem: string): string => `sha256:${hash('sha256', pem)}`;
   const { pairs, ca, ...others } = given;
   return { certificates: pairs.map(({ certificate }) => digest(certificate)), ca: ca && digest(ca), ...others };
 }

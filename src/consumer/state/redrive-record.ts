@@ -3,7 +3,7 @@
  * ids, and each is marked in the same entry that stores its job. So no crash can leave it unknown whether a job was
  * stored, even if a worker has finished it since, and the duplicate window has passed.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
 
 /** An interrupted redrive leaves at most one page of 256 dead letters whose jobs are stored. */
@@ -42,7 +42,7 @@ export class RedriveRecord {
 
   /** Changes whenever a redrive stores a job. */
   digest(): string {
-    return createHash('sha256').update(this.encode()).digest('hex');
+    return hash('sha256', this.encode());
   }
 
   encode(): Buffer {

@@ -1,5 +1,5 @@
 /** Reads the names that may match a user from a client's certificate, and normalises them for comparison. */
-import { createHash, X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 
 export interface ClientCertificate {
   /** The distinguished name, the most specific part first: `CN=joe,OU=Dev,O=Acme,C=US`. */
@@ -40,7 +40,7 @@ function keyDigest({ publicKey }: X509Certificate): string {
 }
 
 function sha256(bytes: Buffer): string {
-  return createHash('sha256').update(bytes).digest('hex');
+  return hash('sha256', bytes);
 }
 
 /** Alternative names of the same attributes. */

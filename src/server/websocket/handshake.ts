@@ -2,7 +2,7 @@
  * Answers a WebSocket upgrade request (RFC 6455, section 4.2) with the settings of the connection, or with the reason for
  * refusing it.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { WebSocketOptions } from '../../config/index.ts';
 import type { Credentials } from '../../protocol/index.ts';
@@ -73,9 +73,7 @@ export function answerHandshake(
   // Leaf links have their own compression.
   const compression = !isLeaf && options.compression && offersCompression(headers['sec-websocket-extensions'] ?? '');
   const unmasked = headers['nats-no-masking'] === 'true';
-  const accept = createHash('sha1')
-    .update(key + KEY_SUFFIX)
-    .digest('base64');
+  const accept = hash('sha1', key + KEY_SUFFIX, 'base64');
   return {
     kind: 'accepted',
     compression,
