@@ -31,7 +31,7 @@ export class StandaloneNode implements ClusterNode {
   readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
   #clientUrls: readonly string[];
   #tags: readonly string[];
-  #ready: (() => void) | undefined;
+  readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
 
   constructor(options: ClusterNodeOptions) {
     this.node = options.node;
@@ -49,7 +49,7 @@ export class StandaloneNode implements ClusterNode {
       describe: () => ({ online: true, jetstream: true, tags: this.#tags }),
       statusChanged: (status) => {
         this.groupStatusChanged(META_GROUP, status);
-        if (status.ready) this.#ready?.();
+        if (status.ready) this.#ready.resolve();
       },
     });
     this.catalogue = this.meta.catalogue;
@@ -60,16 +60,13 @@ export class StandaloneNode implements ClusterNode {
   }
 
   async start(): Promise<void> {
-    const ready = new Promise<void>((resolve) => {
-      this.#ready = resolve;
-    });
     await this.meta.openAlone(this.#options.logger);
     const { voters, learners } = this.meta.status!;
     if (voters.length + learners.length > 1 || voters[0] !== this.node) {
       // The stored meta group has other members, for which a standalone server would wait forever.
       throw new StorageError('STORAGE_IDENTITY', `the store is that of a node of a cluster: ${voters.join(', ')}`);
     }
-    await ready;
+    await this.#ready.promise;
     await this.meta.writer.changeNode('admit', this.node);
   }
 

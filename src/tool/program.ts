@@ -133,8 +133,8 @@ class Signals {
   readonly #interrupt: () => void;
 
   constructor(context: Context) {
-    let resolve = (): void => undefined;
-    this.brokenOff = new Promise((settle) => (resolve = settle));
+    const { promise, resolve }: PromiseWithResolvers<void> = Promise.withResolvers();
+    this.brokenOff = promise;
     this.#interrupt = (): void => {
       this.close();
       context.interrupt();

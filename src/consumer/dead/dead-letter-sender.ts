@@ -209,8 +209,8 @@ export class DeadLetterSender {
     for (;;) {
       const prefix = this.#owner.prefix();
       if (this.#closed || prefix === undefined || !this.#isWanted(unsent)) return undefined;
-      let wake: (() => void) | undefined;
-      switch (this.#stream.read(dead.seq as Seq, message, () => wake?.())) {
+      const loaded: PromiseWithResolvers<void> = Promise.withResolvers();
+      switch (this.#stream.read(dead.seq as Seq, message, loaded.resolve)) {
         case 'message':
           return deadLetterOf(message, dead, source, prefix);
         case 'gone':
@@ -219,7 +219,7 @@ export class DeadLetterSender {
         case 'lost':
           return 'the message can not be read';
         case 'wait':
-          await new Promise<void>((resolve) => (wake = resolve));
+          await loaded.promise;
       }
     }
   }

@@ -106,7 +106,7 @@ export class Directory {
     if (counted <= messages || runtime.monotonicMs() < this.#rereadAtMs) return;
     const present = await this.#readFrom(1);
     for (const hash of this.entries.keys()) if (!present.has(hash)) this.forget(hash, lastSeq);
-    this.#strays = [...present].filter((hash) => !this.entries.has(hash)).length;
+    this.#strays = present.difference(this.entries).size;
     this.#rereadAtMs = runtime.monotonicMs() + this.entries.size * REREAD_PAUSE_MS;
   }
 

@@ -56,10 +56,8 @@ export class PersistentKeeper {
     const point = changes && group.core.snapshotPoint(applier.lastApplied);
     if (changes === undefined || point === undefined) return NO_ACTIONS;
     const { index, term, checksum } = point;
-    let written = (): void => undefined;
-    this.#written = new Promise((resolve) => {
-      written = resolve;
-    });
+    const { promise, resolve: written }: PromiseWithResolvers<void> = Promise.withResolvers();
+    this.#written = promise;
     return [
       {
         kind: 'write',
