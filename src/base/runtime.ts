@@ -6,7 +6,8 @@
 import { performance } from 'node:perf_hooks';
 import type { TimestampUs } from './brand.ts';
 
-export interface Timer {
+/** Disposing of a timer cancels it. */
+export interface Timer extends Disposable {
   cancel(): void;
   /** Lets the process end although the timer is pending. */
   unref?(): void;
@@ -135,6 +136,10 @@ class SystemTimer implements Timer {
 
   unref(): void {
     this.#timeout.unref();
+  }
+
+  [Symbol.dispose](): void {
+    this.cancel();
   }
 }
 

@@ -176,24 +176,20 @@ async function getBatch(
   let pending = stream.countFrom(filter, position);
   for (; pending === undefined; pending = stream.countFrom(filter, position))
     await stream.prepareCount(filter, position);
-  const reading = new Reading(stream, { position, filter }, runtime);
-  try {
-    while (!response.isFull) {
-      const step = reading.step();
-      if (step === 'end') break;
-      if (step === 'unreadable') return response.end(UNREADABLE);
-      if (step === 'later') {
-        await reading.again();
-        continue;
-      }
-      pending = Math.max(pending - 1, 0);
-      response.add(reading.view, pending);
+  using reading = new Reading(stream, { position, filter }, runtime);
+  while (!response.isFull) {
+    const step = reading.step();
+    if (step === 'end') break;
+    if (step === 'unreadable') return response.end(UNREADABLE);
+    if (step === 'later') {
+      await reading.again();
+      continue;
     }
-    if (response.messages === 0) return [NOT_FOUND];
-    return response.end(endOfBatchReply({ numPending: pending, lastSeq: response.lastSeq }));
-  } finally {
-    reading.close();
+    pending = Math.max(pending - 1, 0);
+    response.add(reading.view, pending);
   }
+  if (response.messages === 0) return [NOT_FOUND];
+  return response.end(endOfBatchReply({ numPending: pending, lastSeq: response.lastSeq }));
 }
 
 async function getMultiLast(
@@ -254,23 +250,19 @@ async function lastSeqsUpTo(
   runtime: Runtime,
 ): Promise<Float64Array> {
   const lastBySubject = new Map<string, Seq>();
-  const reading = new Reading(stream, { position: 1 as Seq, filter }, runtime);
-  try {
-    for (;;) {
-      const step = reading.step();
-      if (step === 'later') {
-        await reading.again();
-        continue;
-      }
-      const { index } = stream;
-      if (index === undefined) throw new UnavailableError('closed', 'the stream was closed');
-      if (step === 'end' || reading.seq > upToSeq) break;
-      // An unreadable message counts too, so that no older one takes its place.
-      lastBySubject.set(index.subjectOf(reading.seq)!.toString('latin1'), reading.seq);
-      if (lastBySubject.size > MAX_SUBJECTS) break;
+  using reading = new Reading(stream, { position: 1 as Seq, filter }, runtime);
+  for (;;) {
+    const step = reading.step();
+    if (step === 'later') {
+      await reading.again();
+      continue;
     }
-  } finally {
-    reading.close();
+    const { index } = stream;
+    if (index === undefined) throw new UnavailableError('closed', 'the stream was closed');
+    if (step === 'end' || reading.seq > upToSeq) break;
+    // An unreadable message counts too, so that no older one takes its place.
+    lastBySubject.set(index.subjectOf(reading.seq)!.toString('latin1'), reading.seq);
+    if (lastBySubject.size > MAX_SUBJECTS) break;
   }
   return Float64Array.from(lastBySubject.values()).sort();
 }
@@ -340,7 +332,7 @@ class Reading {
     return this.#ready ?? Promise.resolve();
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#cursor.close();
   }
 }

@@ -37,11 +37,10 @@ export class DialLimits {
             timer = runtime.after(MAX_DIAL_STEP_MS, expired);
             reject(new Error(`no ${name} in time`));
           });
-          return {
-            cancel: () => {
-              timer.cancel();
-            },
+          const cancel = (): void => {
+            timer.cancel();
           };
+          return { cancel, [Symbol.dispose]: cancel };
         },
       });
       work(step).then((result) => {

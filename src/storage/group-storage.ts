@@ -382,4 +382,8 @@ export class GroupStorage {
     this.#memory?.clear();
     this.cold.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

@@ -12,6 +12,7 @@ import type { Answer, CallHandler, Question } from '../../src/cluster/index.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { describe, nodeId } from './link-harness.ts';
+import { timerOf } from '../harness/manual-runtime.ts';
 
 /** A clock and random numbers determined by a seed. Tasks run in the order of their time. */
 class SeededRuntime implements Runtime {
@@ -42,7 +43,7 @@ class SeededRuntime implements Runtime {
   after(delayMs: number, run: () => void): Timer {
     const task = { atMs: this.#nowMs + delayMs, run };
     this.#tasks.push(task);
-    return { cancel: () => this.#tasks.includes(task) && this.#tasks.splice(this.#tasks.indexOf(task), 1) };
+    return timerOf(() => this.#tasks.includes(task) && this.#tasks.splice(this.#tasks.indexOf(task), 1));
   }
 
   random(): number {

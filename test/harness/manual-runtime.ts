@@ -8,6 +8,11 @@ interface PendingTimer {
   readonly task: () => void;
 }
 
+/** A timer that calls `cancel` when it is cancelled. */
+export function timerOf(cancel: () => unknown = () => undefined): Timer {
+  return { cancel, [Symbol.dispose]: cancel };
+}
+
 export class ManualRuntime implements Runtime {
   #nowMs = 1_000;
   readonly #random: Random;
@@ -36,11 +41,7 @@ export class ManualRuntime implements Runtime {
   after(delayMs: number, task: () => void): Timer {
     const timer = { dueMs: this.#nowMs + delayMs, task };
     this.#timers.add(timer);
-    return {
-      cancel: () => {
-        this.#timers.delete(timer);
-      },
-    };
+    return timerOf(() => this.#timers.delete(timer));
   }
 
   /** The numbers are always the same, so a failing test fails again. */

@@ -8,6 +8,7 @@ import { History } from '../../src/monitoring/history/index.ts';
 import { SAMPLE_INTERVAL_MS } from '../../src/monitoring/time-limits.ts';
 import type { ReplicaLoad } from '../../src/monitoring/loads.ts';
 import { replicaLoad } from './fixture.ts';
+import { timerOf } from '../harness/manual-runtime.ts';
 
 const START_US = 1e15;
 
@@ -48,7 +49,7 @@ function simulatedNode(streams: number) {
       after: (delayMs, task) => {
         due = { atMs: node.nowMs + delayMs, task };
         scheduled();
-        return { cancel: () => undefined };
+        return timerOf();
       },
     },
   });

@@ -25,6 +25,10 @@ export class Event implements Timer {
   cancel(): void {
     this.task = undefined;
   }
+
+  [Symbol.dispose](): void {
+    this.cancel();
+  }
 }
 
 const EPOCH_US = 1_700_000_000_000_000;

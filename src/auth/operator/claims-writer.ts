@@ -72,7 +72,7 @@ export class ClaimsWriter {
     const { runtime, logger, write } = this.#options;
     const covered = change.waiters.length;
     this.#state = 'writing';
-    const deadline = runtime.after(CLAIMS_WRITE_TIMEOUT_MS, () => {
+    using _deadline = runtime.after(CLAIMS_WRITE_TIMEOUT_MS, () => {
       this.#state = 'stalled';
       for (const waiting of this.#changes) this.#reportStall(...waiting);
     });
@@ -84,8 +84,6 @@ export class ClaimsWriter {
       if (change.isReported) logger.info({ account }, 'account.claimsKept');
     } catch (error) {
       this.#report(account, change, String(error));
-    } finally {
-      deadline.cancel();
     }
   }
 

@@ -32,21 +32,17 @@ export function readUncached(path: string, offset: number, bytes: number): Promi
 }
 
 async function read(path: string, flags: number, offset: number, bytes: number): Promise<Buffer> {
-  const file = await openWithRetries(path, O_RDONLY | flags);
-  try {
-    const content = Buffer.allocUnsafeSlow(bytes);
-    let done = 0;
-    while (done < bytes) {
-      const skipped = (offset + done) % PAGE_BYTES;
-      const length = Math.min(PIECE_BYTES, Math.ceil((skipped + bytes - done) / PAGE_BYTES) * PAGE_BYTES);
-      const piece = await readPages(file, offset + done - skipped, length);
-      done += piece.subarray(skipped).copy(content, done);
-      if (piece.length < length) break;
-    }
-    return content.subarray(0, done);
-  } finally {
-    await file.close();
+  await using file = await openWithRetries(path, O_RDONLY | flags);
+  const content = Buffer.allocUnsafeSlow(bytes);
+  let done = 0;
+  while (done < bytes) {
+    const skipped = (offset + done) % PAGE_BYTES;
+    const length = Math.min(PIECE_BYTES, Math.ceil((skipped + bytes - done) / PAGE_BYTES) * PAGE_BYTES);
+    const piece = await readPages(file, offset + done - skipped, length);
+    done += piece.subarray(skipped).copy(content, done);
+    if (piece.length < length) break;
   }
+  return content.subarray(0, done);
 }
 
 /** JavaScript can't see the address of a buffer, so the first read tries one start after the other. */

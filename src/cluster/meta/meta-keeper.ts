@@ -187,17 +187,11 @@ export class MetaKeeper {
   }
 
   async #change(handle: GroupHandle, members: Parameters<GroupHandle['changeMembership']>[0]): Promise<void> {
-    let timer: Timer | undefined;
-    const timeout = new Promise<never>((_resolve, reject) => {
-      timer = this.#options.runtime.after(META_CHANGE_TIMEOUT_MS, () => {
-        reject(new UnavailableError('timeout', 'the change of members waits for a node that is away'));
-      });
+    const timeout = Promise.withResolvers<never>();
+    using _timer = this.#options.runtime.after(META_CHANGE_TIMEOUT_MS, () => {
+      timeout.reject(new UnavailableError('timeout', 'the change of members waits for a node that is away'));
     });
-    try {
-      await Promise.race([handle.changeMembership(members), timeout]);
-    } finally {
-      timer?.cancel();
-    }
+    await Promise.race([handle.changeMembership(members), timeout.promise]);
   }
 }
 

@@ -77,7 +77,7 @@ async function findStored(
     .query((index) => Math.max(index.seqAtTime(sinceUs), firstSearched(target)) as Seq)
     .catch(ignoreLostLeadership);
   if (position === undefined) return undefined;
-  const cursor = target.openCursor({ position, filter: undefined, onReady: () => wake?.() });
+  using cursor = target.openCursor({ position, filter: undefined, onReady: () => wake?.() });
   let step = cursor.advance();
   for (let steps = 1; step !== 'end' && step !== 'unavailable'; steps++, step = cursor.advance()) {
     if (step === 'message') found.add(matcher.deadSeqOf(cursor.view));
@@ -87,7 +87,6 @@ async function findStored(
     await (step === 'wait' ? waitAtMost(target.runtime, LETTER_LOAD_TIMEOUT_MS, loaded) : nextSlice(target.runtime));
     if (!target.status.ready) break;
   }
-  cursor.close();
   return step === 'end' ? found : undefined;
 }
 

@@ -18,10 +18,8 @@ export function assumeSent(
   for (const seq of jobs?.cleared ?? []) ledger.deliver(seq, nowMs());
   if (reservedThrough === 0) return;
   const countAfter = (seq: number): number => {
-    const cursor = stream.openCursor({ position: (seq + 1) as Seq, filter, onReady: () => undefined });
-    const count = cursor.countPending();
-    cursor.close();
-    return count;
+    using cursor = stream.openCursor({ position: (seq + 1) as Seq, filter, onReady: () => undefined });
+    return cursor.countPending();
   };
   const lastSeq = Math.max(deliveredStreamSeq, Math.min(reservedThrough, stream.state().lastSeq));
   ledger.skipReserved(countAfter(deliveredStreamSeq) - countAfter(lastSeq), lastSeq);

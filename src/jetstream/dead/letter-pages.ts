@@ -32,17 +32,14 @@ export async function readLetters(
   const upTo = Math.min(range.upTo || Infinity, holder.state().lastSeq);
   const jobs: ReturningJob[] = [];
   let wake: (() => void) | undefined;
-  const cursor = holder.openCursor({ position: range.seq as Seq, filter: undefined, onReady: () => wake?.() });
+  using cursor = holder.openCursor({ position: range.seq as Seq, filter: undefined, onReady: () => wake?.() });
   let next = range.seq;
   for (let steps = 1, bytes = 0; steps < MAX_STEPS && bytes < MAX_PAGE_BYTES && holder.status.ready; steps++) {
     if (next > upTo || jobs.length >= Math.min(maxCount, MAX_PAGE_JOBS)) break;
     const step = cursor.advance();
     next = step === 'end' ? upTo + 1 : cursor.position;
     // The redrive deals with the letters before this one, and is then interrupted, and continues here.
-    if (step === 'unavailable' && next <= upTo) {
-      cursor.close();
-      return jobs.length > 0 ? { jobs, next, upTo } : undefined;
-    }
+    if (step === 'unavailable' && next <= upTo) return jobs.length > 0 ? { jobs, next, upTo } : undefined;
     const job = step === 'message' && cursor.view.seq <= upTo ? jobOf(cursor.view, selection) : undefined;
     if (job !== undefined) jobs.push(job);
     bytes += job === undefined ? 0 : job.headers.length + job.payload.length;
@@ -50,7 +47,6 @@ export async function readLetters(
       await waitAtMost(holder.runtime, LETTER_PAGE_TIMEOUT_MS, new Promise<void>((resolve) => (wake = resolve)));
     else if (steps % STEPS_PER_SLICE === 0) await nextSlice(holder.runtime);
   }
-  cursor.close();
   return holder.status.ready ? { jobs, next, upTo } : undefined;
 }
 

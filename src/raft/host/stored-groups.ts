@@ -65,9 +65,8 @@ export class DiskGroups implements StoredGroups {
   label(labels: ReadonlyMap<GroupId, object>): Promise<void> {
     const batch = this.#storage.begin();
     for (const [id, label] of labels) {
-      const storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
+      using storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
       storage.putInfo(batch, { ...readGroupInfo(this.#storage.disk, id)!, label });
-      storage.close();
     }
     return this.#write(batch);
   }
@@ -105,14 +104,10 @@ export class DiskGroups implements StoredGroups {
   }
 
   async *entriesAfter(group: GroupId, after: number): AsyncIterable<Entry | LogIndex> {
-    const storage = new GroupStorage(this.#storage, group, 'file', this.#memory);
-    try {
-      for await (const [index, record] of storage.recordsFrom((after + 1) as LogIndex)) {
-        const entry = record === UNREADABLE ? index : openRecord(record, { group, index });
-        if (typeof entry !== 'string') yield entry;
-      }
-    } finally {
-      storage.close();
+    using storage = new GroupStorage(this.#storage, group, 'file', this.#memory);
+    for await (const [index, record] of storage.recordsFrom((after + 1) as LogIndex)) {
+      const entry = record === UNREADABLE ? index : openRecord(record, { group, index });
+      if (typeof entry !== 'string') yield entry;
     }
   }
 
@@ -164,17 +159,12 @@ export class DiskGroups implements StoredGroups {
     areMembers = false,
   ): Promise<T> {
     if (this.#storage.gate.isClosed) await this.#storage.gate.whenOpen();
-    const storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
-    try {
-      // With another holder, a defect ends the log instead of the reading.
-      const others = { nodes: [this.#storage.node], areMembers };
-      const found = await recoverGroup(storage, { bootstrap: NO_MEMBERS, others, logger: silentLogger });
-      if (found === undefined)
-        throw new UnavailableError('closed', `group ${id} is not stored on ${this.#storage.node}`);
-      return await use(found, storage);
-    } finally {
-      storage.close();
-    }
+    using storage = new GroupStorage(this.#storage, id, 'file', this.#memory);
+    // With another holder, a defect ends the log instead of the reading.
+    const others = { nodes: [this.#storage.node], areMembers };
+    const found = await recoverGroup(storage, { bootstrap: NO_MEMBERS, others, logger: silentLogger });
+    if (found === undefined) throw new UnavailableError('closed', `group ${id} is not stored on ${this.#storage.node}`);
+    return await use(found, storage);
   }
 }
 

@@ -201,7 +201,7 @@ async function ask<T>(
   const inbox = createInbox(context.settings.inboxPrefix);
   const answers: T[] = [];
   const subscription = connection.subscribe(inbox);
-  const timer = setTimeout(() => {
+  using _timer = setTimeout(() => {
     subscription.unsubscribe();
   }, timeoutMs);
   try {
@@ -215,8 +215,6 @@ async function ask<T>(
     }
   } catch (error) {
     if (!isNoResponders(error)) throw error;
-  } finally {
-    clearTimeout(timer);
   }
   if (answers.length === 0) throw new ToolError(NO_SERVER_ANSWERS);
   return answers;

@@ -3,6 +3,7 @@ import type { Timer } from '../../../src/base/runtime.ts';
 import { Process } from '../machine/process.ts';
 import { Random } from '../random.ts';
 import type { VirtualTime } from '../virtual-time.ts';
+import { timerOf } from '../../harness/manual-runtime.ts';
 
 /** Its calls end as promises do, so they schedule no event and change no run. Its timers never fire. */
 export class InstantProcess extends Process {
@@ -11,7 +12,7 @@ export class InstantProcess extends Process {
   }
 
   override after(): Timer {
-    return { cancel: () => undefined };
+    return timerOf();
   }
 
   override defer(task: () => void): void {

@@ -10,7 +10,7 @@
 import type { MemoryBudget } from '../../../base/memory/memory-budget.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
 import type { Seq } from '../../../base/brand.ts';
-import type { Runtime, Timer } from '../../../base/runtime.ts';
+import type { Runtime } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/concurrency/slices.ts';
 import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
 import { continuesCopy, lineageOfBackup, type StreamCursor, type StreamIndex } from '../../../stream/index.ts';
@@ -367,15 +367,12 @@ export class SnapshotSession {
   /** Waits until the condition holds. Resolves with false if it does not within `timeoutMs`. */
   async #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     if (condition()) return true;
-    let timer: Timer | undefined;
-    const timeout = new Promise<boolean>((resolve) => {
-      timer = this.#options.runtime.after(timeoutMs, () => {
-        resolve(true);
-      });
+    const { promise: timeout, resolve } = Promise.withResolvers<boolean>();
+    using _timer = this.#options.runtime.after(timeoutMs, () => {
+      resolve(true);
     });
     let timedOut = false;
     while (!timedOut && !condition()) timedOut = await Promise.race([this.#nextWake().then(() => false), timeout]);
-    timer?.cancel();
     return condition();
   }
 }
