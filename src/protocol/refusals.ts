@@ -12,6 +12,8 @@ export const ERR = {
   maxAccountConnections: 'maximum account active connections exceeded',
   authorization: 'Authorization Violation',
   authenticationTimeout: 'Authentication Timeout',
+  /** Only before the login, where clients take an unknown text for a passing error. */
+  loginUnavailable: 'Login Service Unavailable',
   userExpired: 'User Authentication Expired',
   userRevoked: 'User Authentication Revoked',
   accountExpired: 'Account Authentication Expired',

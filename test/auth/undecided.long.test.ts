@@ -18,6 +18,7 @@ import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const HOST = '127.0.0.1';
 const CONNECT = 'CONNECT {"user":"joe","pass":"joe"}\r\nPING\r\n';
+const UNAVAILABLE = /^INFO [^\r]*\r\n-ERR 'Login Service Unavailable'\r\n$/;
 const GOING_AWAY = 1001;
 
 function answerTo(port: number, input: string | Buffer): Promise<Buffer> {
@@ -60,8 +61,26 @@ test('while the callout service is away, no listener refuses a login, or accepts
         body: '{}',
       }),
     ]);
-    for (const received of [client, leaf, web]) assert.match(received.toString(), /^INFO [^\r]*\r\n$/);
+    for (const received of [client, web]) assert.match(received.toString(), UNAVAILABLE);
+    assert.match(leaf.toString(), /^INFO [^\r]*\r\n$/);
     assert.deepEqual([status, old[3], [...modern.subarray(3)], page.status], [GOING_AWAY, 3, [0x88, 0], 503]);
+  } finally {
+    await servers.stop();
+  }
+});
+
+test('a login that still waits when the server stops gets an error', async () => {
+  const config = `accounts { AUTH { users: [{ user: auth, password: auth }] } }
+    authorization { timeout: 30, auth_callout { issuer: ${createAccount().getPublicKey()}, auth_users: [auth], account: AUTH } }`;
+  const servers = await startServers({ nodes: 1, config });
+  try {
+    const service = await connect({ servers: servers.first.url, user: 'auth', pass: 'auth', reconnect: false });
+    const requests = service.subscribe('$SYS.REQ.USER.AUTH');
+    await service.flush();
+    const answer = answerTo(servers.first.port, CONNECT);
+    await waitFor('the request to the service', () => requests.getReceived() > 0);
+    await servers.stop();
+    assert.match((await answer).toString(), /\r\n-ERR 'Login Service Unavailable'\r\n$/);
   } finally {
     await servers.stop();
   }

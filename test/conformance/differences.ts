@@ -643,8 +643,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Accounts and logins',
-    what: 'While the auth callout service or the resolver is away, a client is disconnected without an error, and an MQTT device is told that the server is unavailable.',
-    why: 'Client libraries stop reconnecting after two errors about their login.',
+    what: 'While the auth callout service or the resolver is away, a client gets the error `Login Service Unavailable`, and an MQTT device is told that the server is unavailable.',
+    why: 'Client libraries stop reconnecting after two errors that they know as refusals of their login.',
   },
   {
     topic: 'Accounts and logins',
@@ -1010,7 +1010,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Configuration',
-    what: 'An empty token, `jetstream.key` or `allow` list is an error. So are an empty password outside a list of `users`, and a `cipher` or `prev_key` without a key.',
+    what: 'An empty token, `jetstream.key` or `allow` list is an error. So are an empty password, and a `cipher` or `prev_key` without a key.',
     why: '`nats-server` then protects nothing, although a template may have left the value empty by mistake.',
   },
   {
