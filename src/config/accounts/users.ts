@@ -3,7 +3,7 @@ import { isNkey } from '../../base/logins/nkey.ts';
 import { CONNECTION_TYPES, type ConnectionType, type UserOptions } from './options.ts';
 import type { Problems } from '../tables/problems.ts';
 import { permissions } from './permissions.ts';
-import { text, texts, type Reader, type Reading } from '../tables/readers.ts';
+import { secret, text, texts, type Reader, type Reading } from '../tables/readers.ts';
 import { readSection, section, set, unsupported, type Draft } from '../tables/section.ts';
 import { kindName, type ConfigMap } from '../syntax/values.ts';
 
@@ -16,18 +16,12 @@ const connectionTypes: Reader<readonly ConnectionType[]> = (reading) => {
   return written as ConnectionType[];
 };
 
-/** In a list, a user may have no password. Its name then only chooses the account. */
-const password: Reader<string> = (reading) => {
-  const value = text(reading);
-  if (value === '') reading.problems.advise(reading.position, `${reading.name} is empty, so this user needs none`);
-  return value;
-};
-
 type UserDraft = Draft<UserOptions> & { nkey?: string };
 
 const userSection = section<UserDraft>([
   ['user username', set('user', text)],
-  ['pass password', set('password', password)],
+  // Without this key a user needs no password, and its name only chooses the account.
+  ['pass password', set('password', secret)],
   ['permissions permission authorization', set('permissions', permissions)],
   ['allowed_connection_types connection_types clients', set('connectionTypes', connectionTypes)],
   ['nkey', set('nkey', text)],
