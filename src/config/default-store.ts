@@ -1,26 +1,42 @@
 /** Chooses the store's directory if neither a flag, the file nor `MILLRACE_STORE_DIR` names one. */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import { STORE_FOLDER } from '../base/files/store-files.ts';
+import { shellWord } from '../base/text/shell-word.ts';
 import type { JetStreamOptions } from './server-options.ts';
 import type { Problems } from './tables/problems.ts';
 
-type Store = Pick<JetStreamOptions, 'storeDir' | 'storePlace'>;
+type Store = Pick<JetStreamOptions, 'storeDir' | 'isDefaultStore'>;
 
 /** Differs from the reference server, which stores in the temporary directory, although a reboot may empty that. */
 export function defaultStore(problems: Problems): Store {
   const state = stateDirectory();
-  const lasting = state === undefined ? undefined : join(state, 'millrace', STORE_FOLDER);
-  const temporary = join(tmpdir(), 'millrace', STORE_FOLDER);
-  // Versions before 0.11.0 stored there, and their streams must not seem to be gone.
-  if ((lasting === undefined || !hasFiles(lasting)) && isOwn(temporary) && hasFiles(temporary)) {
-    return { storeDir: temporary, storePlace: 'temporary' };
-  }
-  if (lasting === undefined) {
+  if (state === undefined) {
     problems.error(undefined, 'this user has no home directory for streams: name a directory with --store_dir');
+    return { storeDir: '', isDefaultStore: true };
   }
-  return { storeDir: lasting ?? '', storePlace: 'default' };
+  const storeDir = join(state, 'millrace', STORE_FOLDER);
+  // Earlier versions stored there, and their streams must neither seem to be gone nor wait for a reboot.
+  const temporary = join(tmpdir(), 'millrace', STORE_FOLDER);
+  if (isOwn(temporary) && hasFiles(temporary) && !isSame(temporary, storeDir)) {
+    problems.error(undefined, adviceToMove(temporary, storeDir));
+  }
+  return { storeDir, isDefaultStore: true };
+}
+
+function adviceToMove(temporary: string, storeDir: string): string {
+  const parent = shellWord(dirname(storeDir));
+  const first = hasFiles(storeDir) ? `move the other store, ${storeDir}, out of the way` : 'stop its server';
+  return (
+    `streams are stored in ${temporary}, which a reboot may empty. Name a directory with --store_dir, ` +
+    `or ${first} and run: mkdir -p ${parent} && mv ${shellWord(temporary)} ${parent}`
+  );
+}
+
+/** The systemd unit has one directory for both. */
+function isSame(temporary: string, storeDir: string): boolean {
+  return existsSync(storeDir) && realpathSync(temporary) === realpathSync(storeDir);
 }
 
 /** As the XDG Base Directory Specification says, a relative path in the variable is ignored. */
@@ -44,7 +60,7 @@ function isOwn(directory: string): boolean {
   }
 }
 
-/** An unreadable directory may have files, so the server tries to open it, and says why it can't. */
+/** An unreadable directory may have files, so it counts as a store. */
 function hasFiles(directory: string): boolean {
   try {
     return readdirSync(directory).length > 0;

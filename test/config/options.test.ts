@@ -72,7 +72,7 @@ test('all options of a JetStream cluster node are read', () => {
   assert.deepEqual({ ...options.serverMetadata }, { rack: '7' });
   assert.deepEqual(options.jetStream, {
     storeDir: '/data/jetstream',
-    storePlace: 'configured',
+    isDefaultStore: false,
     maxMemoryBytes: 2 ** 30,
     maxFileBytes: 10 * 2 ** 30,
     domain: 'hub',

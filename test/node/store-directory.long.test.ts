@@ -45,13 +45,25 @@ test("a server without a store directory stores in the user's state directory", 
   assert.ok(existsSync(join(user.HOME, 'state', 'millrace', 'jetstream', 'identity.json')));
 });
 
-test('a store in the temporary directory stays in use with a warning, until the state directory has one', async () => {
-  const user = newUser();
-  await logOfStart(user, '-sd', join(user.TMPDIR, 'millrace'));
-  assert.match(await logOfStart(user), /\[WRN\] Streams are stored in a temporary directory/);
-  assert.deepEqual(readdirSync(user.HOME), []);
-  await logOfStart(user, '-sd', join(user.HOME, '.local', 'state', 'millrace'));
-  assert.doesNotMatch(await logOfStart(user), /\[WRN\]/);
+test('a server refuses to start beside a store in the temporary directory, and its command moves that', async () => {
+  const user = { ...newUser(), XDG_STATE_HOME: join(temporaryDirectory('state'), "joe's state") };
+  const [old, lasting] = [join(user.TMPDIR, 'millrace'), join(user.XDG_STATE_HOME, 'millrace')];
+  const refusal = (): string => {
+    const { status, stderr } = spawnSync(MILLRACE, FLAGS, { env: { ...process.env, ...user }, encoding: 'utf8' });
+    assert.equal(status, 1);
+    return stderr;
+  };
+  const move = (): number | null => spawnSync('sh', ['-c', /and run: (.*)/.exec(refusal())![1]!]).status;
+  await logOfStart(user, '-sd', old);
+  // As in the systemd unit.
+  await logOfStart({ ...user, XDG_STATE_HOME: user.TMPDIR });
+  assert.equal(move(), 0);
+  assert.ok(existsSync(join(lasting, 'jetstream', 'identity.json')));
+  await logOfStart(user);
+
+  await logOfStart(user, '-sd', old);
+  assert.match(refusal(), /move the other store, .* out of the way/);
+  assert.notEqual(move(), 0, 'the command overwrites no store');
 });
 
 test('a server without a place for its default store names the flag', () => {

@@ -5,6 +5,7 @@
  */
 import { readdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { shellWord } from '../../base/text/shell-word.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { ignoreAbsence, ToolError } from '../failure.ts';
 import {
@@ -147,13 +148,13 @@ export type CommandOptions = Readonly<Record<string, string | number | boolean |
 
 /** A command, as a shell takes it. */
 export function commandText(command: string, args: string | readonly string[], options: CommandOptions): string {
-  return ['millrace', command, ...[args].flat().map(quoted), optionText(options)].join(' ').trimEnd();
+  return ['millrace', command, ...[args].flat().map(shellWord), optionText(options)].join(' ').trimEnd();
 }
 
 export function optionText(options: CommandOptions): string {
   const words = Object.entries(options).flatMap(([option, value = false]) => {
     if (typeof value === 'boolean') return value ? `--${option}` : [];
-    return [value].flat().map((each) => `--${option} ${quoted(String(each))}`);
+    return [value].flat().map((each) => `--${option} ${shellWord(String(each))}`);
   });
   return words.join(' ');
 }
@@ -164,11 +165,7 @@ export function restoreCommand(directory: string, options: CommandOptions = {}):
 
 /** The command by which a person ends the current chain. */
 export function retireCommand(directory: string): string {
-  return `mv ${quoted(directory)} ${quoted(retiredName(directory, Date.now()))}`;
-}
-
-function quoted(path: string): string {
-  return /^[\w./:+=-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+  return `mv ${shellWord(directory)} ${shellWord(retiredName(directory, Date.now()))}`;
 }
 
 /** Tells the user how to restore a stream that was gone. */
