@@ -1506,6 +1506,7 @@ export namespace millrace {
         notBefore?: (number|null);
         leader?: (millrace.ApiQuestion.Leader.$Properties|null);
         hold?: (millrace.ApiQuestion.Hold.$Properties|null);
+        deadlineMs?: (number|null);
         static encode(message: millrace.ApiQuestion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiQuestion & millrace.ApiQuestion.$Shape;
     }
@@ -1519,6 +1520,7 @@ export namespace millrace {
             notBefore?: (number|null);
             leader?: (millrace.ApiQuestion.Leader.$Properties|null);
             hold?: (millrace.ApiQuestion.Hold.$Properties|null);
+            deadlineMs?: (number|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ApiQuestion.$Properties;

@@ -7191,6 +7191,7 @@ export const millrace = $root.millrace = (() => {
         ApiQuestion.prototype.notBefore = null;
         ApiQuestion.prototype.leader = null;
         ApiQuestion.prototype.hold = null;
+        ApiQuestion.prototype.deadlineMs = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -7206,6 +7207,11 @@ export const millrace = $root.millrace = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(ApiQuestion.prototype, "_hold", {
             get: $util.oneOfGetter($oneOfFields = ["hold"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ApiQuestion.prototype, "_deadlineMs", {
+            get: $util.oneOfGetter($oneOfFields = ["deadlineMs"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         ApiQuestion.encode = function (message, writer, _depth) {
@@ -7231,6 +7237,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.ApiQuestion.Leader.encode(message.leader, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
             if (message.hold != null && $Object.hasOwnProperty.call(message, "hold"))
                 $root.millrace.ApiQuestion.Hold.encode(message.hold, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+            if (message.deadlineMs != null && $Object.hasOwnProperty.call(message, "deadlineMs"))
+                writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.deadlineMs);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7327,6 +7335,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.hold = $root.millrace.ApiQuestion.Hold.decode(reader, reader.size(), $undefined, _depth + 1, message.hold);
                         message._hold = "hold";
+                        continue;
+                    }
+                case 9: {
+                        if (wireType !== 0)
+                            break;
+                        message.deadlineMs = reader.uint64();
+                        message._deadlineMs = "deadlineMs";
                         continue;
                     }
                 }

@@ -10,6 +10,8 @@ import { MINUTE_MS, SECOND_MS } from './time/units.ts';
 
 /** How long the official clients wait for an answer by default. */
 export const CLIENT_TIMEOUT_MS = 5 * SECOND_MS;
+/** A call that changes something begins within this time after it has reached a node, or never. */
+export const CALL_DEADLINE_MS = CLIENT_TIMEOUT_MS - SECOND_MS / 2;
 /** After this time a client has given up, even one that is more patient than the default. */
 export const ABANDONED_MS = 2 * CLIENT_TIMEOUT_MS;
 /** Default pause of the official clients between two attempts to connect. */
@@ -93,6 +95,7 @@ assertAscending({
   FAILOVER_MS,
   LEADERLESS_MS,
   LEADER_WAIT_MS,
+  CALL_DEADLINE_MS,
   CLIENT_TIMEOUT_MS,
   ABANDONED_MS,
 });

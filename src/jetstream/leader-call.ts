@@ -15,8 +15,8 @@ export interface LeaderQuestion<C extends CallName> {
   /** The lane to the node that answers: see `LeaderRoute.openLane`. Closing it ends the wait. */
   readonly lane: Lane;
   readonly call: C;
-  /** A function gets the time limit of each attempt. */
-  readonly question: Question<C> | ((timeoutMs: number) => Question<C>);
+  /** A function gets the time limit and the receiver of each attempt. */
+  readonly question: Question<C> | ((timeoutMs: number, node: NodeId) => Question<C>);
   /** The memory that the question holds while it waits. */
   readonly bytes: number;
   /** See `LeaderTask.mayRepeat`. */
@@ -41,12 +41,18 @@ export function askLeader<C extends CallName>(
   const deadlineMs = route.nowMs() + maxWaitMs;
   const attempt = (node: NodeId): Promise<Answer<C>> => {
     const timeoutMs = settings.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
-    return cluster.calls.call(node, call, typeof question === 'function' ? question(timeoutMs) : question, timeoutMs);
+    const asked = typeof question === 'function' ? question(timeoutMs, node) : question;
+    return cluster.calls.call(node, call, asked, timeoutMs);
   };
   const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
   return new Promise((resolve, reject) => {
     lane.send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
   });
+}
+
+/** Returns an API call with its deadline on the clock of `node`. */
+export function addressedTo(node: NodeId, call: Question<'api'>, { host }: ClusterNode): Question<'api'> {
+  return call.deadlineMs === undefined ? call : { ...call, deadlineMs: host.fitness.onClockOf(node, call.deadlineMs) };
 }
 
 /** Resolves when the tasks that wait in the lane have gone to a leader, or after the time of an election. */

@@ -273,6 +273,15 @@ export class Fitness implements NodeFitness {
     return this.isLate(node) && this.#options.patienceMs() !== Infinity;
   }
 
+  onClockOf(node: NodeId, ownMs: number): number | undefined {
+    if (node === this.#options.node) return ownMs;
+    const peer = this.#peers.get(node);
+    if (peer === undefined) return undefined;
+    // When the beat arrived, the peer's clock was already past the time in it.
+    const arrivedMs = peer.dueMs - this.#options.timing.heartbeatMs;
+    return Math.max(0, Math.floor(peer.vitals.clockMs + ownMs - arrivedMs));
+  }
+
   isLinkCut(a: NodeId, b: NodeId): boolean {
     return this.#verdictOf(a)?.cutFrom.includes(b) === true || this.#verdictOf(b)?.cutFrom.includes(a) === true;
   }

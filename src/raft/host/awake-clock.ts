@@ -20,6 +20,7 @@ export class AwakeClock {
   #timer: Timer | undefined;
   #tick = 0;
   #lastTickMs = 0;
+  #tickBeforeMs: number | undefined;
   /** Average duration of recent ticks, in intervals. */
   #pace = 1;
   #stallEndedMs = -Infinity;
@@ -46,6 +47,14 @@ export class AwakeClock {
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
+  }
+
+  /**
+   * Input that is read now has waited in its socket since this time at most. It is two ticks back, because a stall can
+   * also fall between a read and its tick.
+   */
+  get unreadSinceMs(): number {
+    return this.#tickBeforeMs ?? this.#runtime.monotonicMs();
   }
 
   /** A clock that excludes time in which the event loop was blocked, because nothing could be received then. */
@@ -77,6 +86,7 @@ export class AwakeClock {
     if (this.#stopped) return;
     this.#stallEndedMs = this.stallEndedMs;
     const durationMs = this.#runtime.monotonicMs() - this.#lastTickMs;
+    this.#tickBeforeMs = this.#lastTickMs;
     this.#pace += (durationMs / this.tickMs - this.#pace) * PACE_GAIN;
     this.#ticked(++this.#tick, durationMs - this.tickMs);
     this.#timer = undefined;

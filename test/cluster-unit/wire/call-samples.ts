@@ -81,6 +81,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       forwarded: true,
       hold: { node: 'n2', id: 2 ** 48 + 5 },
       notBefore: 41,
+      deadlineMs: 123_456,
       leader: { group, revision: 2, timeoutMs: 1000 },
     },
     {

@@ -53,7 +53,7 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
   [
     'a start does not finish the deletion of a stream',
     'cluster/held-groups.ts',
-    '!catalogue.isGone(group) || isDeleted',
+    '!catalogue.isGone(group) || this.#wasDeleted(group)',
     'mutant(ID, $&, !catalogue.isGone(group))',
   ],
   [
@@ -61,6 +61,13 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'stream/stream.ts',
     'const serves = ready',
     "const serves = mutant(ID, ready, this.group.status.role === 'leader')",
+  ],
+  ['a call begins after its deadline', 'api/api.ts', 'call.request.deadlineMs ?? Infinity', 'mutant(ID, $&, Infinity)'],
+  [
+    'a node that wakes up takes a waiting call for a new one',
+    'jetstream/requests/api-gateway.ts',
+    'this.#cluster.host.unreadSinceMs',
+    'mutant(ID, $&, this.#route.nowMs())',
   ],
 ];
 
