@@ -118,6 +118,21 @@ export function watchCalls(node: ServerNode): string[] {
   return made;
 }
 
+/** Holds up the next API call about `subject` that the node sends to another. Resolves with the function that sends it. */
+export function holdCall(node: ServerNode, subject: string): Promise<() => void> {
+  const { calls } = (privateOf(node.server!, '#node') as RunningNode).cluster;
+  const call = calls.call.bind(calls);
+  return new Promise((held) => {
+    calls.call = async (to, name, question, timeoutMs) => {
+      if (name === 'api' && (question as { subject: string }).subject.includes(subject)) {
+        calls.call = call;
+        await new Promise<void>(held);
+      }
+      return call(to, name, question, timeoutMs);
+    };
+  });
+}
+
 export interface PublishRun {
   readonly messages: number;
   readonly inFlight: number;

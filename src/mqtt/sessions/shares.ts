@@ -46,11 +46,13 @@ export class Shares {
     for (const filter of storedShares(filters)) await this.dropIfUnused(shareKey(filter)).catch(asStoreError);
   }
 
-  /** A session that joins meanwhile may have found the consumer, so its deletion is checked afterwards. */
+  /** A session that joins writes its record and then the consumer, so either a check or the deletion notices it. */
   async dropIfUnused(key: string): Promise<void> {
     const { consumers } = this.#stores;
-    if ((await this.#anyMember(key)) !== undefined) return;
-    await consumers.remove(consumers.nameOf(key));
+    const isUnused = async (): Promise<boolean> => (await this.#anyMember(key)) === undefined;
+    if (!(await isUnused())) return;
+    await consumers.removeShare(consumers.nameOf(key), isUnused);
+    // A store on nats-server or on 0.11.0 deletes the consumer whatever its description.
     const filter = await this.#anyMember(key);
     if (filter !== undefined) await consumers.putShare(filter);
   }

@@ -1,6 +1,10 @@
 /**
  * Manages the consumers of `$MQTT_msgs`: one for each session with QoS 1 or 2, and one for each shared subscription.
  */
+import { IF_DESCRIPTION_HEADER } from '../../base/api/call-conditions.ts';
+import { withHeader } from '../../base/headers/header-block.ts';
+import { randomToken } from '../../base/text/random-token.ts';
+import { NO_BYTES } from '../../protocol/index.ts';
 import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
@@ -123,6 +127,23 @@ export class Consumers {
   async remove(name: string, stream = MESSAGES): Promise<void> {
     const call = this.#streams.link.call(`CONSUMER.DELETE.${stream}.${name}`);
     await tolerating(call, API_CODE.consumerNotFound, API_CODE.streamNotFound);
+  }
+
+  /**
+   * Gives the consumer a random description, asks `isUnused`, and deletes it unless a `putShare` has removed that
+   * description since. @throws {StoreError}
+   */
+  async removeShare(name: string, isUnused: () => Promise<boolean>): Promise<void> {
+    const { link } = this.#streams;
+    const info = await this.info(name);
+    if (info === undefined) return;
+    const description = randomToken(this.#context.runtime);
+    // Without the action, a late request would create the consumer again.
+    const request = { stream_name: MESSAGES, action: 'update', config: { ...info.config, description } };
+    const update = link.call(`CONSUMER.CREATE.${MESSAGES}.${name}`, request);
+    if ((await tolerating(update, API_CODE.noConsumerToUpdate)) === undefined || !(await isUnused())) return;
+    const headers = withHeader(NO_BYTES, `${IF_DESCRIPTION_HEADER}: ${description}`);
+    await tolerating(link.call(`CONSUMER.DELETE.${MESSAGES}.${name}`, undefined, headers), API_CODE.consumerNotFound);
   }
 
   /** Yields this broker's consumers. @throws {StoreError} */

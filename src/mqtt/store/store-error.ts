@@ -19,6 +19,7 @@ export const API_CODE = {
   noReplicas: 10074,
   storeFailed: 10077,
   streamOffline: 10118,
+  noConsumerToUpdate: 10149,
 } as const;
 
 export class StoreError extends Error {

@@ -69,6 +69,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'this.#cluster.host.unreadSinceMs',
     'mutant(ID, $&, this.#route.nowMs())',
   ],
+  [
+    'a late deletion hits a shared subscription that has a new member',
+    'api/consumers/consumer-delete.ts',
+    'description !== undefined',
+    'mutant(ID, $&, false)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

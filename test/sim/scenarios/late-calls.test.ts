@@ -1,8 +1,9 @@
 /** Calls that are held up on their way to the leader, while other clients carry on. */
 import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
+import { connect } from '../../mqtt/probe.ts';
 import { api, storedPayloads, streamInfo } from '../clients/jetstream.ts';
-import { createStream, scenario } from '../scenario.ts';
+import { createStream, holdCall, scenario } from '../scenario.ts';
 
 /** Longer than a client waits for an answer. */
 const HELD_UP_MS = 6000;
@@ -32,4 +33,37 @@ for (const call of ['PURGE', 'DELETE']) {
       assert.deepEqual(await storedPayloads(publisher, 'S'), ['later']);
     });
   }
+}
+
+for (const call of ['CREATE', 'DELETE']) {
+  const title = `a shared subscription keeps its messages if a member joins before the late CONSUMER.${call} of the last one`;
+  scenario(title, { nodes: 3, mqtt: '' }, async (stage) => {
+    const { world, operator } = stage;
+    const filter = '$share/g/jobs';
+    await (await connect(stage, 'first')).subscribe({ other: 1 });
+    const leader = world.node((await streamInfo(operator.admin, '$MQTT_msgs'))!.cluster!.leader!);
+    const last = await connect(stage, 'last', { node: world.nodes.find((node) => node !== leader)! });
+    await last.subscribe({ [filter]: 1 });
+    const holding = holdCall(last.node, `CONSUMER.${call}.$MQTT_msgs`);
+    const leaving = last.unsubscribe(filter);
+    const send = await holding;
+
+    // It takes one message at a time, so the others are still in the store when the call arrives.
+    const next = await connect(stage, 'next', { node: leader, version: 5, properties: { receiveMaximum: 1 } });
+    await next.subscribe({ [filter]: 1 });
+    const publisher = await connect(stage, 'publisher', { node: leader });
+    const jobs = Array.from({ length: 8 }, (_, at) => `${at}`);
+    for (const job of jobs) await publisher.publish('jobs', job, { qos: 1 });
+    const consumers = async (): Promise<string[]> => {
+      type Listed = { consumers: { created: string; config: { deliver_group?: string } }[] };
+      const { consumers } = (await api<Listed>(operator.admin, 'CONSUMER.LIST.$MQTT_msgs'))!;
+      return consumers.filter(({ config }) => config.deliver_group).map(({ created }) => created);
+    };
+    const before = await consumers();
+    send();
+    await leaving;
+    await world.sleep(1000);
+    assert.deepEqual(await consumers(), before);
+    assert.deepEqual((await next.drain()).map(({ payload }) => payload.toString()).sort(), jobs);
+  });
 }
