@@ -1,8 +1,6 @@
 /**
- * The time limits for the steps of dialling one remote, which start at the configured values. Work that runs out of time
- * fails its attempt, but continues for a while, and the limits grow only if it then succeeds. So a dead or silent address
- * delays neither the next one, nor the first attempt after an outage. All steps grow together, because a long round trip
- * delays them all.
+ * The time limits for the steps of dialling one remote, which start at the configured values. They grow if an
+ * attempt succeeds late, and all together, because a long round trip delays every step.
  */
 import type { Runtime } from '../base/runtime.ts';
 import { GrowingLimit } from '../base/time/growing-limit.ts';
@@ -28,28 +26,24 @@ export class DialLimits {
   run<T>(work: (step: (name: string) => StepTimers) => Promise<T>, discard: (late: T) => void): Promise<T> {
     const runtime = this.#runtime;
     const startMs = runtime.monotonicMs();
-    return new Promise((resolve, reject) => {
-      let isLate = false;
-      const step = (name: string): StepTimers => ({
-        after: (configuredMs, expired) => {
-          let timer = runtime.after(this.ms(configuredMs), () => {
-            isLate = true;
-            timer = runtime.after(MAX_DIAL_STEP_MS, expired);
-            reject(new Error(`no ${name} in time`));
+    const late = Promise.withResolvers<never>();
+    const attempt: Promise<T> = work((name) => ({
+      after: (configuredMs, expired) => {
+        let isOpen = true;
+        const timer = runtime.after(this.ms(configuredMs), () => {
+          late.reject(new Error(`no ${name} in time`));
+          void this.#least.learnFrom(attempt.then(discard), runtime, startMs).then(() => {
+            if (isOpen) expired();
           });
-          const cancel = (): void => {
-            timer.cancel();
-          };
-          return { cancel, [Symbol.dispose]: cancel };
-        },
-      });
-      work(step).then((result) => {
-        resolve(result);
-        if (!isLate) return;
-        this.#least.exceeded(runtime.monotonicMs() - startMs);
-        discard(result);
-      }, reject);
-    });
+        });
+        const cancel = (): void => {
+          isOpen = false;
+          timer.cancel();
+        };
+        return { cancel, [Symbol.dispose]: cancel };
+      },
+    }));
+    return Promise.race([attempt, late.promise]);
   }
 
   reset(): void {
