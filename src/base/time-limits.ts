@@ -38,8 +38,8 @@ export const SICK_NODE_ANSWER_MS = 2 * HEARTBEAT_MS;
 /** A replica that keeps up counts as current if it was in contact within this time. */
 export const CURRENT_WITHIN_MS = 10 * FAILOVER_MS;
 /**
- * Each node has one slot for heavy upkeep in this time (time/upkeep-rota.ts). A garbage collection in each takes about a
- * hundredth of a core.
+ * Each node has one slot for heavy upkeep in this time (time/upkeep-schedule.ts). A garbage collection in each takes
+ * about a hundredth of a core.
  */
 export const UPKEEP_ROUND_MS = 5 * SECOND_MS;
 

@@ -6,7 +6,7 @@ import { reportIfBug } from '../base/caught-bugs.ts';
 import { StorageError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Runtime } from '../base/runtime.ts';
-import type { UpkeepRota } from '../base/time/upkeep-rota.ts';
+import type { UpkeepSchedule } from '../base/time/upkeep-schedule.ts';
 import { describeDeniedAccess } from './denied-access.ts';
 import { DiskSpace } from './disk-space.ts';
 import { DiskWait } from './disk-wait.ts';
@@ -63,7 +63,7 @@ export interface OpenNodeStorageOptions {
   /** Default: the system's files, and LevelDB. */
   readonly devices?: StoreDevices;
   /** Default: upkeep runs whenever it is due. */
-  readonly rota?: UpkeepRota;
+  readonly upkeepSchedule?: UpkeepSchedule;
 }
 
 type Options = OpenNodeStorageOptions & StoreDevices & { readonly lossNote: LossNote };
@@ -238,7 +238,7 @@ async function openParts(options: Options, parts: Parts): Promise<NodeStorage> {
 }
 
 async function openDisk(
-  { files, indexes, directory, runtime, logger, rota }: Options,
+  { files, indexes, directory, runtime, logger, upkeepSchedule }: Options,
   options: {
     readonly create: boolean;
     readonly mayHaveGaps: boolean;
@@ -263,7 +263,7 @@ async function openDisk(
       files: new DirectoryFiles(logDirectory, files, options.space, options.wait),
       runtime,
       wait: options.wait,
-      rota,
+      upkeepSchedule,
       availableBytes,
       segmentBytes: options.space.segmentBytes,
       database,

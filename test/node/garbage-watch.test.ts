@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { UpkeepRota } from '../../src/base/time/upkeep-rota.ts';
+import { UpkeepSchedule } from '../../src/base/time/upkeep-schedule.ts';
 import { GarbageWatch } from '../../src/node/memory/garbage-watch.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
 
@@ -20,9 +20,9 @@ function watchedNode(
     heldMib = liveMib;
     return Promise.resolve(collections++);
   };
-  const rota = new UpkeepRota(runtime);
-  rota.share(name, nodes);
-  new GarbageWatch({ runtime, rota, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
+  const upkeepSchedule = new UpkeepSchedule(runtime);
+  upkeepSchedule.share(name, nodes);
+  new GarbageWatch({ runtime, upkeepSchedule, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
   return async (seconds, cores, garbageMib = 0) => {
     for (let second = 0; second < seconds; second++) {
       usedMs += cores * 1000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { UpkeepRota } from '../../src/base/time/upkeep-rota.ts';
+import { UpkeepSchedule } from '../../src/base/time/upkeep-schedule.ts';
 import type { GroupId, LogIndex } from '../../src/raft/index.ts';
 import { IndexRanges } from '../../src/storage/index.ts';
 import { entryKey, holdsRecords } from '../../src/storage/keys.ts';
@@ -33,12 +33,23 @@ interface WaitingDisk {
 async function waitingDisk({ mock }: TestContext): Promise<WaitingDisk> {
   const time = new VirtualTime();
   const runtime = new SimulatedRuntime(time, new Random(1));
-  const [rota, files, database] = [new UpkeepRota(runtime), new FaultyFiles().mount(), new FaultyDatabase().mount()];
-  const asked = mock.method(rota, 'untilSlotMs', () => SLOT_AFTER_MS).mock;
+  const [upkeepSchedule, files, database] = [
+    new UpkeepSchedule(runtime),
+    new FaultyFiles().mount(),
+    new FaultyDatabase().mount(),
+  ];
+  const asked = mock.method(upkeepSchedule, 'untilSlotMs', () => SLOT_AFTER_MS).mock;
   const flushed = mock.method(database, 'flush').mock;
   const layout = { databaseMark: 77, mayBeLarge: holdsRecords, segmentBytes: SEGMENT_BYTES };
   const room = { bytes: Infinity };
-  const disk = await LoggedDisk.open({ files, database, runtime, rota, availableBytes: () => room.bytes, ...layout });
+  const disk = await LoggedDisk.open({
+    files,
+    database,
+    runtime,
+    upkeepSchedule,
+    availableBytes: () => room.bytes,
+    ...layout,
+  });
   await disk.startUpkeep();
   const load: WaitingDisk['load'] = async ({ bytes, ms }) => {
     for (let left = ms; left > 0; left -= STEP_MS) {

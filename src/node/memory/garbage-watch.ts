@@ -1,12 +1,13 @@
 /**
  * Triggers garbage collections, so that the process's memory stays in line with its load. The launcher lets the heap
  * grow far before V8 collects it, which suits a flood. A node with less to do would keep minutes of garbage, and a node
- * that falls idle the buffers of its last messages. It looks once in each round of the rota, in this node's slot.
+ * that falls idle the buffers of its last messages. It looks once in each round of the upkeep schedule, in this node's
+ * slot.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { UPKEEP_ROUND_MS } from '../../base/time-limits.ts';
-import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
+import type { UpkeepSchedule } from '../../base/time/upkeep-schedule.ts';
 import { GARBAGE_WORK_MS } from '../time-limits.ts';
 
 /** A node is idle while it uses less than this share of a core. */
@@ -20,7 +21,7 @@ const MAX_HELD_BYTES = 128 * 2 ** 20;
 
 export interface GarbageWatchOptions {
   readonly runtime: Runtime;
-  readonly rota: UpkeepRota;
+  readonly upkeepSchedule: UpkeepSchedule;
   readonly collect: () => Promise<unknown>;
   /** Processor time that the process has used. */
   readonly usedMs: () => number;
@@ -41,11 +42,11 @@ export class GarbageWatch {
   }
 
   start(): void {
-    const { runtime, rota, usedMs } = this.#options;
+    const { runtime, upkeepSchedule, usedMs } = this.#options;
     const beforeMs = usedMs();
     this.#noteBytes();
     // A timer that fires a little early must not find the same slot again.
-    const periodMs = rota.untilSlotMs(UPKEEP_ROUND_MS / 2) ?? UPKEEP_ROUND_MS;
+    const periodMs = upkeepSchedule.untilSlotMs(UPKEEP_ROUND_MS / 2) ?? UPKEEP_ROUND_MS;
     this.#timer = runtime.after(periodMs, () => {
       if (this.#fellIdle({ spentMs: usedMs() - beforeMs, periodMs }) || this.#hasGrown()) this.#collect();
       this.start();

@@ -5,12 +5,12 @@
  * How much garbage stays depends on the load, because cleaning a segment writes its live values again. A busy node only
  * cleans segments that are half empty. A calm one keeps garbage below an eighth of its data, plus half a segment.
  *
- * Cleaning and compacting delay clients, so under a steady load they begin in the node's slot of the rota.
+ * Cleaning and compacting delay clients, so under a steady load they begin in the node's slot of the upkeep schedule.
  */
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import { StorageError, unlessReadFails } from '../../base/errors.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
-import type { UpkeepRota } from '../../base/time/upkeep-rota.ts';
+import type { UpkeepSchedule } from '../../base/time/upkeep-schedule.ts';
 import type { GroupId } from '../format/entry.ts';
 import { MAX_ERASE_PAUSE_MS, STUCK_SEGMENT_RETRY_MS, UPKEEP_REVIEW_MS } from '../time-limits.ts';
 import type { BatchLog, LoggedBatch } from './batch-log.ts';
@@ -47,7 +47,7 @@ const ERASE_PAUSES = 3;
 
 export interface DiskForUpkeep {
   readonly runtime: Runtime;
-  readonly rota: UpkeepRota | undefined;
+  readonly upkeepSchedule: UpkeepSchedule | undefined;
   readonly log: BatchLog;
   readonly index: ValueIndex;
   readonly segmentBytes: number;
@@ -223,7 +223,7 @@ export class LogUpkeep {
 
   /** Resolves in this node's next slot, or as soon as the work can't wait. */
   async #ownSlot(): Promise<void> {
-    const waitMs = this.#disk.rota?.untilSlotMs();
+    const waitMs = this.#disk.upkeepSchedule?.untilSlotMs();
     if (waitMs === undefined || !this.#mayWaitForSlot()) return;
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@
 import { realTime, type Runtime } from '../runtime.ts';
 import { UPKEEP_ROUND_MS } from '../time-limits.ts';
 
-export class UpkeepRota {
+export class UpkeepSchedule {
   readonly #runtime: Runtime;
   /** Where this node's slot begins in a round. Undefined while the node is alone. */
   #offsetMs: number | undefined;

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UPKEEP_ROUND_MS } from '../../src/base/time-limits.ts';
-import { UpkeepRota } from '../../src/base/time/upkeep-rota.ts';
+import { UpkeepSchedule } from '../../src/base/time/upkeep-schedule.ts';
 import { Random } from '../sim/random.ts';
 import { SimulatedRuntime, VirtualTime } from '../sim/virtual-time.ts';
 
-function rotaOf(time: VirtualTime, self: string, nodes: readonly string[]): UpkeepRota {
-  const rota = new UpkeepRota(new SimulatedRuntime(time, new Random(1)));
-  rota.share(self, nodes);
-  return rota;
+function scheduleOf(time: VirtualTime, self: string, nodes: readonly string[]): UpkeepSchedule {
+  const schedule = new UpkeepSchedule(new SimulatedRuntime(time, new Random(1)));
+  schedule.share(self, nodes);
+  return schedule;
 }
 
 test('the slots of the nodes are evenly spaced, whenever each node asks and however it lists the others', async () => {
@@ -17,7 +17,7 @@ test('the slots of the nodes are evenly spaced, whenever each node asks and howe
   const slotsMs: number[] = [];
   for (const node of [...nodes]) {
     await time.run(1234);
-    slotsMs.push((time.nowMs + rotaOf(time, node, nodes.reverse()).untilSlotMs()!) % UPKEEP_ROUND_MS);
+    slotsMs.push((time.nowMs + scheduleOf(time, node, nodes.reverse()).untilSlotMs()!) % UPKEEP_ROUND_MS);
   }
   slotsMs.sort((a, b) => a - b);
   const gapsMs = slotsMs.slice(1).map((ms, at) => ms - slotsMs[at]!);
@@ -26,13 +26,13 @@ test('the slots of the nodes are evenly spaced, whenever each node asks and howe
 
 test('a slot that is too near is passed over for the next one', async () => {
   const time = new VirtualTime();
-  const rota = rotaOf(time, 'b', ['a', 'b', 'c']);
-  await time.run(rota.untilSlotMs(10)! - 2);
-  assert.deepEqual([rota.untilSlotMs(), rota.untilSlotMs(3)], [2, 2 + UPKEEP_ROUND_MS]);
+  const schedule = scheduleOf(time, 'b', ['a', 'b', 'c']);
+  await time.run(schedule.untilSlotMs(10)! - 2);
+  assert.deepEqual([schedule.untilSlotMs(), schedule.untilSlotMs(3)], [2, 2 + UPKEEP_ROUND_MS]);
 });
 
 test('a node that is left alone has no slot to wait for', () => {
-  const rota = rotaOf(new VirtualTime(), 'b', ['a', 'b']);
-  rota.share('b', ['b']);
-  assert.equal(rota.untilSlotMs(), undefined);
+  const schedule = scheduleOf(new VirtualTime(), 'b', ['a', 'b']);
+  schedule.share('b', ['b']);
+  assert.equal(schedule.untilSlotMs(), undefined);
 });
