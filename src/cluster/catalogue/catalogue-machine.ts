@@ -90,7 +90,7 @@ export class CatalogueMachine implements StateMachine {
   #frozenHead: Head | undefined;
   #written = 0;
   /** True while the shown catalogue belongs to a history that this replica has given up. */
-  #showsRival = false;
+  #showsDiverged = false;
   /** Groups with lower ids are stored on some node, whether or not the log knows them. */
   reservedBelow = 0 as GroupId;
 
@@ -133,7 +133,7 @@ export class CatalogueMachine implements StateMachine {
 
   /** The log is about to be replaced by one with other entries, which may never reach the index of the shown state. */
   historyEnds(): void {
-    this.#showsRival = true;
+    this.#showsDiverged = true;
   }
 
   forkRecord(): Buffer | undefined {
@@ -146,8 +146,8 @@ export class CatalogueMachine implements StateMachine {
   }
 
   statusChanged(status: GroupStatus): void {
-    if (this.#showsRival && status.caughtUp) {
-      this.#showsRival = false;
+    if (this.#showsDiverged && status.caughtUp) {
+      this.#showsDiverged = false;
       this.#shownThrough = 0 as LogIndex;
       this.#showIfAhead();
     }

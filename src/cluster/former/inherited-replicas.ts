@@ -10,7 +10,7 @@ import { type GroupId, type LogEnd, META_GROUP } from '../../raft/index.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
 import { SET_ASIDE_RETRY_MS } from '../time-limits.ts';
 import type { ForkedReplicasOptions } from '../rescue/forked-replicas.ts';
-import { RescueObstacle, setAsideRival } from '../rescue/losses.ts';
+import { RescueObstacle, setAsideDiverged } from '../rescue/losses.ts';
 import type { LogMatch } from '../rescue/step-messages.ts';
 import { standingOf, type Surveys } from '../rescue/survey.ts';
 
@@ -59,7 +59,7 @@ export class InheritedReplicas {
     };
     const surveys = await this.#surveyOthers(closed.length > 0).catch(failed);
     if (surveys !== undefined) {
-      for (const group of stuck) await this.#discardIfRival(group, surveys).catch(failed);
+      for (const group of stuck) await this.#discardIfDiverged(group, surveys).catch(failed);
       for (const [group, open] of closed) await this.#compare(group, surveys).then(open, failed);
     }
     this.#isBusy = false;
@@ -84,21 +84,21 @@ export class InheritedReplicas {
         return end !== undefined && other?.condition === 'whole' && other.end.term > end.term;
       }) ?? [];
     if (best !== undefined && (await this.#match(best, group, end!, surveys)) !== 'has') {
-      await setAsideRival({ group, node: host.node, best }, askPatiently);
+      await setAsideDiverged({ group, node: host.node, best }, askPatiently);
     }
     this.#closed.delete(group);
     this.#compared.add(group);
   }
 
   /** A leader can't overwrite an entry that this replica knows to be committed. */
-  async #discardIfRival(group: GroupId, surveys: Surveys): Promise<void> {
+  async #discardIfDiverged(group: GroupId, surveys: Surveys): Promise<void> {
     const { host, steps, askPatiently } = this.#options;
     const status = host.group(group)?.status;
     const committed = status && host.care(group)?.entryAt(status.commitIndex);
     const best = status?.leader;
     if (best === undefined || committed === undefined || !surveys.has(best)) return;
     if ((await this.#match(best, group, committed, surveys)) !== 'differs') return;
-    if (group !== META_GROUP) await setAsideRival({ group, node: host.node, best }, askPatiently);
+    if (group !== META_GROUP) await setAsideDiverged({ group, node: host.node, best }, askPatiently);
     if (!steps.isClaimed) await steps.ask(host.node, 'discard', { group });
   }
 

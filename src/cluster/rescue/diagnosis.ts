@@ -27,8 +27,8 @@ export interface Diagnosis {
    */
   readonly challenger: NodeId | undefined;
   /** Replicas whose log the best one does not continue. They can't follow it before they have given up their own. */
-  readonly rivals: readonly NodeId[];
-  /** The rivals whose own history may have messages. They set those aside first. */
+  readonly diverged: readonly NodeId[];
+  /** The diverged replicas whose own history may have messages. They set those aside first. */
   readonly writers: readonly NodeId[];
   /** If rolled-back disks have begun a history of their own, the nodes on the side that does not continue. */
   readonly losers: readonly NodeId[];
@@ -53,10 +53,10 @@ export function diagnose(group: GroupId, holders: readonly NodeId[], surveys: Su
   const isUnweighed = forked.some(({ fork }) => fork!.from.index === 0) && forked.includes(latest!);
   const challenger = isUnweighed ? longest(replicas.filter(({ fork }) => fork === undefined)) : undefined;
   const best = challenger && surveys.get(challenger.node)!.outweighsIn?.has(group) === true ? challenger : latest;
-  const rivals = replicas.filter((replica) => replica !== best && isRival(replica, best!, group, surveys));
-  const writers = rivals.filter(({ fork }) => fork?.hasWrites !== false);
+  const diverged = replicas.filter((replica) => replica !== best && hasDiverged(replica, best!, group, surveys));
+  const writers = diverged.filter(({ fork }) => fork?.hasWrites !== false);
   const isOtherSide = (replica: Replica): boolean => forked.includes(replica) !== forked.includes(best!);
-  const losers = replicas.filter((replica) => isOtherSide(replica) || rivals.includes(replica));
+  const losers = replicas.filter((replica) => isOtherSide(replica) || diverged.includes(replica));
   const isRelaxed = replicas.every(({ node }) => surveys.get(node)!.expectsLoss);
   return {
     conditions: new Map(holders.map((node) => [node, conditionOf(group, surveys.get(node))])),
@@ -64,7 +64,7 @@ export function diagnose(group: GroupId, holders: readonly NodeId[], surveys: Su
     copies: [...surveys].flatMap(([node, survey]) => (hasCopy(group, survey) ? [node] : [])),
     best: best?.node,
     challenger: challenger?.node,
-    rivals: rivals.map(({ node }) => node),
+    diverged: diverged.map(({ node }) => node),
     writers: writers.map(({ node }) => node),
     losers: losers.map(({ node }) => node),
     isDivided: writers.some(isOtherSide) && !isRelaxed,
@@ -131,7 +131,7 @@ function choose(replicas: readonly Replica[]): { best: Replica | undefined; fork
 }
 
 /** If the best log no longer reaches back to the replica's end, only a fork on one side can have parted them. */
-function isRival({ node, end, fork }: Replica, best: Replica, group: GroupId, surveys: Surveys): boolean {
+function hasDiverged({ node, end, fork }: Replica, best: Replica, group: GroupId, surveys: Surveys): boolean {
   const isContinued = surveys.get(best.node)!.hasEndOf?.get(group)?.get(node);
   if (isContinued !== undefined) return !isContinued;
   if (best.fork === undefined) return fork !== undefined;

@@ -1,6 +1,6 @@
 /**
  * Finds the replicas that a rescue discards, and has each node keep their messages as an archive. A node gives up a
- * *rival* replica, whose log the best one does not continue, and an *orphan*, which the surviving catalogue doesn't
+ * *diverged* replica, whose log the best one does not continue, and an *orphan*, which the surviving catalogue doesn't
  * assign to that node. It also gives up the entries behind a defect in its log, if the best one ends before them.
  */
 import type { NodeId } from '../../base/brand.ts';
@@ -11,7 +11,7 @@ import type { MessagePosition, Weight } from './step-messages.ts';
 import type { Answer, Question, Step } from './steps.ts';
 import { standingOf, type Surveys } from './survey.ts';
 
-/** In each round of `lossOfRival`, both nodes read their whole replica. */
+/** In each round of `lossOfDiverged`, both nodes read their whole replica. */
 const SEARCH_ROUNDS = 2;
 
 /** Has a node carry out a step, and waits for as long as that takes. */
@@ -23,7 +23,7 @@ export type AskPatiently = <S extends Step & ('weigh' | 'setAside')>(
 
 export interface Loss extends RescueLoss {
   readonly group: GroupId;
-  /** For a rival: the last message that it shares with the history that continues. */
+  /** For a diverged replica: the last message that it shares with the history that continues. */
   readonly shared: MessagePosition | undefined;
   /** See `Weighing.cutAfter`. */
   readonly cutAfter?: number;
@@ -32,8 +32,8 @@ export interface Loss extends RescueLoss {
   readonly overdrawnBytes: number;
 }
 
-/** `node` has the rival, and `best` the history that continues. */
-interface Rivalry {
+/** `node` has the diverged replica, and `best` the history that continues. */
+interface Divergence {
   readonly group: GroupId;
   readonly node: NodeId;
   readonly best: NodeId;
@@ -62,10 +62,10 @@ export async function lossesOfOrphans({ orphans }: Situation, ask: AskPatiently)
   return losses;
 }
 
-export async function lossesOfRivals(streams: readonly DiagnosedStream[], ask: AskPatiently): Promise<Loss[]> {
+export async function lossesOfDiverged(streams: readonly DiagnosedStream[], ask: AskPatiently): Promise<Loss[]> {
   const losses: Loss[] = [];
   for (const { group, best, writers } of streams.filter(({ storage }) => storage === 'file')) {
-    for (const node of writers) losses.push(await lossOfRival({ group, node, best: best! }, ask));
+    for (const node of writers) losses.push(await lossOfDiverged({ group, node, best: best! }, ask));
   }
   return losses;
 }
@@ -76,7 +76,7 @@ export async function lossesOfCutLogs(
   ask: AskPatiently,
 ): Promise<Loss[]> {
   const losses: Loss[] = [];
-  for (const { group, best, rivals, storage } of streams) {
+  for (const { group, best, diverged, storage } of streams) {
     if (storage !== 'file' || best === undefined) continue;
     const continued = standingOf(surveys.get(best)!, group)!;
     for (const [node, survey] of surveys) {
@@ -84,7 +84,7 @@ export async function lossesOfCutLogs(
       if (standing?.storedThrough === undefined) continue;
       const { end, term, fork, storedThrough } = standing;
       // Two histories may part behind the defect, where their logs can't be compared.
-      const mayDiffer = rivals.includes(node) || fork !== undefined || continued.fork !== undefined;
+      const mayDiffer = diverged.includes(node) || fork !== undefined || continued.fork !== undefined;
       // Entries of a later term than the best log's last one differ from its entries at the same indexes.
       const isCovered = !mayDiffer && term <= continued.end.term;
       const cutAfter = isCovered ? continued.end.index : end.index;
@@ -99,7 +99,7 @@ export async function lossesOfCutLogs(
  * Finds the last shared message by going back in time, on both sides in turn. One round is enough if the history that
  * continues was written after the other, and two are if it was written before.
  */
-async function lossOfRival({ group, node, best }: Rivalry, ask: AskPatiently): Promise<Loss> {
+async function lossOfDiverged({ group, node, best }: Divergence, ask: AskPatiently): Promise<Loss> {
   let { lastTimestampUs: untilUs } = await ask(node, 'weigh', { group });
   for (let round = 1; ; round++) {
     const { newest: shared, messages, lastTimestampUs } = await ask(best, 'weigh', { group, untilUs });
@@ -136,8 +136,8 @@ export async function setAside(losses: readonly Loss[], ask: AskPatiently): Prom
 }
 
 /** For a node that gives up its history outside a rescue. @throws {RescueObstacle} */
-export async function setAsideRival(rivalry: Rivalry, ask: AskPatiently): Promise<void> {
-  const losses = [await lossOfRival(rivalry, ask)];
+export async function setAsideDiverged(divergence: Divergence, ask: AskPatiently): Promise<void> {
+  const losses = [await lossOfDiverged(divergence, ask)];
   checkCapacity(losses, ', and let a new node take its place');
   await setAside(losses, ask);
 }

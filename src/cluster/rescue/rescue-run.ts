@@ -23,7 +23,7 @@ import {
   type Loss,
   lossesOfCutLogs,
   lossesOfOrphans,
-  lossesOfRivals,
+  lossesOfDiverged,
   RescueObstacle,
   setAside,
 } from './losses.ts';
@@ -106,7 +106,7 @@ export class RescueRun {
     const { surveys } = situation;
     const members = [...surveys.keys()].filter((node) => surveys.get(node)!.open[META_GROUP] !== undefined);
     const diagnosis = diagnose(META_GROUP, members, surveys);
-    this.#hasGivenUpCatalogue = diagnosis.rivals.length > 0;
+    this.#hasGivenUpCatalogue = diagnosis.diverged.length > 0;
     const former = surveys.get(diagnosis.best!)!.open[META_GROUP]!.voterSets.flat();
     const staying = members.filter((node) => former.includes(node));
     const voters = [...new Set([diagnosis.best!, ...staying])].slice(0, MAX_META_VOTERS);
@@ -162,7 +162,7 @@ export class RescueRun {
     const { askPatiently } = this.#options;
     await this.#setAside([
       ...(await lossesOfCutLogs(fenced, surveys, askPatiently)),
-      ...(await lossesOfRivals(fenced, askPatiently)),
+      ...(await lossesOfDiverged(fenced, askPatiently)),
     ]);
     await this.#inParallel(fenced, (stream) => {
       const { group, best, members, generation } = stream;
@@ -186,12 +186,12 @@ export class RescueRun {
 
   async #appoint(
     group: GroupId,
-    { best, rivals }: Diagnosis,
+    { best, diverged }: Diagnosis,
     surveys: Surveys,
     members: Pick<Question<'appoint'>, 'voters' | 'learners' | 'generation'>,
   ): Promise<void> {
     const latestTerm = Math.max(...Array.from(surveys.values(), ({ open }) => open[group]?.term ?? 0)) as Term;
-    await Promise.all(rivals.map((node) => this.#ask(node, 'discard', { group })));
+    await Promise.all(diverged.map((node) => this.#ask(node, 'discard', { group })));
     await this.#ask(best!, 'appoint', { group, latestTerm, ...members });
   }
 

@@ -107,7 +107,7 @@ rule(SeqList, {
   content: (list) => (list.isReady ? list.seqs : new Later(() => list.isReady && list.seqs)),
 });
 rule(CatalogueMachine, {
-  without: 'reservedBelow #shown #shownThrough #listener #changed #frozen #frozenHead #written #showsRival',
+  without: 'reservedBelow #shown #shownThrough #listener #changed #frozen #frozenHead #written #showsDiverged',
 });
 rule(CatalogueState, { without: '#sorted #subjects #listeners' });
 
