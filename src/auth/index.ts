@@ -5,5 +5,5 @@
  */
 export { AccountRegistry, SharedSubjects } from './accounts/index.ts';
 export { CalloutInquiry, type CalloutRefusal } from './callout/index.ts';
-export { Doors } from './login/index.ts';
+export { Authenticators } from './login/index.ts';
 export { OperatorMode } from './operator/index.ts';

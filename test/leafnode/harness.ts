@@ -10,7 +10,7 @@ import { reviewLogins } from '../../src/server/login-review.ts';
 import type { LeafUrl, ServerOptions } from '../../src/config/index.ts';
 import { readInfo } from '../../src/leafnode/far-server.ts';
 import { LeafNodes, type LinkWatcher } from '../../src/leafnode/leaf-nodes.ts';
-import { Doors } from '../../src/auth/login/index.ts';
+import { Authenticators } from '../../src/auth/login/index.ts';
 import { load } from '../config/fixture.ts';
 import { SERVER_INFO, TestClient, until } from '../server/harness.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
@@ -123,13 +123,13 @@ export function startLinked(
   const { options } = load(`server_name: ${name}\n${config}`);
   const runtime = new ManualRuntime(name.length + name.charCodeAt(name.length - 1));
   const node = name as NodeId;
-  const doors = new Doors(options, { runtime, logger: silentLogger });
+  const authenticators = new Authenticators(options, { runtime, logger: silentLogger });
   const frontEnd = createFrontEnd({
     ...cluster?.network(node),
     runtime,
     logger: silentLogger,
     serverInfo: () => ({ ...SERVER_INFO, serverName: name }),
-    authenticator: doors.door('client'),
+    authenticator: authenticators.of('client'),
   });
   cluster?.add(node, frontEnd);
   const accounts = new AccountRegistry(options.security.accounts);
@@ -141,7 +141,7 @@ export function startLinked(
     runtime,
     logger: silentLogger,
     accounts,
-    doors,
+    authenticators,
     tls: undefined,
     cluster: cluster?.node(node),
     ...(watcher !== undefined && { watcher: watcher(frontEnd, options) }),
@@ -158,7 +158,7 @@ export function startLinked(
     accounts,
     reloadLogins: (changed) => {
       const loaded = load(changed).options;
-      doors.configure(loaded);
+      authenticators.configure(loaded);
       reviewLogins(frontEnd, loaded.security);
     },
     stop: async () => {

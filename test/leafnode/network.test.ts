@@ -15,7 +15,7 @@ import { startLeafNodes } from '../../src/leafnode/index.ts';
 import { agree } from '../../src/leafnode/compression.ts';
 import { dial } from '../../src/leafnode/dial.ts';
 import { DialLimits } from '../../src/leafnode/dial-limits.ts';
-import { Doors } from '../../src/auth/login/index.ts';
+import { Authenticators } from '../../src/auth/login/index.ts';
 import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { SERVER_INFO } from '../server/harness.ts';
@@ -34,8 +34,8 @@ async function startServer(name: string, config: string) {
   const common = { runtime: new SystemRuntime(), logger: silentLogger };
   const serverInfo = () => ({ ...SERVER_INFO, serverName: name });
   const listeners = new Listeners(new ServerState(options, common.runtime), common);
-  const doors = new Doors(options, common);
-  const frontEnd = createFrontEnd({ ...common, serverInfo, authenticator: doors.door('client') });
+  const authenticators = new Authenticators(options, common);
+  const frontEnd = createFrontEnd({ ...common, serverInfo, authenticator: authenticators.of('client') });
   const leafNodes = await startLeafNodes({
     ...common,
     options: options.leafNodes!,
@@ -43,7 +43,7 @@ async function startServer(name: string, config: string) {
     identity: { serverId: `N${name}`, serverName: name, version: '2.15.1' },
     frontEnd,
     accounts: new AccountRegistry(options.security.accounts),
-    doors,
+    authenticators,
     tls: listeners.handshakes('leafnode'),
     cluster: undefined,
   });
@@ -59,7 +59,7 @@ async function startServer(name: string, config: string) {
       serverInfo,
       admitLeaf,
       tls: listeners.handshakes('websocket'),
-      authenticator: doors.door('websocket'),
+      authenticator: authenticators.of('websocket'),
     }));
   return {
     leafNodes,

@@ -5,7 +5,7 @@ import { silentLogger } from '../../src/base/logger.ts';
 import { encodeNkey } from '../../src/base/logins/nkey.ts';
 import { ERR } from '../../src/protocol/index.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/rights/connection-auth.ts';
-import { Doors } from '../../src/auth/login/index.ts';
+import { Authenticators } from '../../src/auth/login/index.ts';
 import { load } from '../config/fixture.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until, withoutInfo } from './harness.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
@@ -14,8 +14,11 @@ const REFUSED = "<INFO>-ERR 'Authorization Violation'\r\n";
 const GUEST = { account: '$G', isSystemAccount: false, user: 'guest' };
 
 function serverWith(config: string): TestServer {
-  const doors = new Doors(load(config).options, { runtime: new ManualRuntime(), logger: silentLogger });
-  return startServer({ authenticator: doors.door('client') });
+  const authenticators = new Authenticators(load(config).options, {
+    runtime: new ManualRuntime(),
+    logger: silentLogger,
+  });
+  return startServer({ authenticator: authenticators.of('client') });
 }
 
 function deciding(authenticate: Authenticator['authenticate']): Authenticator {

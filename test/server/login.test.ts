@@ -5,7 +5,7 @@ import { hashSync } from 'bcryptjs';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import type { AuthenticationOutcome, Authenticator } from '../../src/server/rights/connection-auth.ts';
-import { Doors } from '../../src/auth/login/index.ts';
+import { Authenticators } from '../../src/auth/login/index.ts';
 import type { PasswordCheck } from '../../src/auth/login/bcrypt-threads.ts';
 import { FairQueue } from '../../src/base/collections/fair-queue.ts';
 import { DEFAULT_OPTIONS } from '../../src/protocol/index.ts';
@@ -18,7 +18,7 @@ const COST = 4;
 function passwords(users: Readonly<Record<string, string>>): Authenticator {
   const list = Object.entries(users).map(([user, password]) => `{ user: ${user}, password: "${password}" }`);
   const { options } = load(`authorization { users: [${list.join(', ')}] }`);
-  return new Doors(options, { runtime: new SystemRuntime(), logger: silentLogger }).door('client');
+  return new Authenticators(options, { runtime: new SystemRuntime(), logger: silentLogger }).of('client');
 }
 
 const connect = (user: string, pass: string): string =>

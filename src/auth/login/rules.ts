@@ -14,7 +14,7 @@ import type { KnownLogins } from './known-logins.ts';
 /** The name under which monitoring and events show a client that logged in with the token. */
 export const TOKEN_USER = '[REDACTED]';
 
-export interface DoorSettings {
+export interface LoginSettings {
   readonly security: SecurityOptions;
   /** Account of all who enter while no login is configured. Undefined: the global one. */
   readonly openAccount?: string | undefined;
@@ -47,7 +47,7 @@ export interface LoginRules extends Pick<SecurityOptions, 'systemAccount' | 'tim
   readonly accounts: ReadonlyMap<string, AccountOptions>;
 }
 
-export function loginRules(settings: DoorSettings, known: KnownLogins): LoginRules {
+export function loginRules(settings: LoginSettings, known: KnownLogins): LoginRules {
   const { security, openAccount, needsSecret = false, takesNames = false } = settings;
   const { systemAccount, timeoutMs, operator, callout, anonymous, token, tokenPermissions } = security;
   const accounts = new Map(security.accounts.map((account) => [account.name, account]));

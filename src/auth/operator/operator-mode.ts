@@ -9,7 +9,7 @@ import type { AccountRegistry } from '../accounts/index.ts';
 import type { FrontEnd } from '../../server/index.ts';
 import type { DefaultDomains, OperatorOptions } from '../../config/index.ts';
 import { type AccountClaims, flawOf, provisionalAccount, readAccount } from '../claims/index.ts';
-import { type Doors, type Resolved, RESOLVER_AWAY, type SignedAccounts } from '../login/index.ts';
+import { type Authenticators, type Resolved, RESOLVER_AWAY, type SignedAccounts } from '../login/index.ts';
 import { ClaimsInquiry } from './claims-inquiry.ts';
 import { ClaimsServices } from './claims-services.ts';
 import { ClaimsStore } from './claims-store.ts';
@@ -79,17 +79,17 @@ export class OperatorMode {
   /** Starts what needs clients and other servers. `hasHub`: whether the system account has a link to a hub. */
   start(parts: {
     readonly frontEnd: FrontEnd;
-    readonly doors: Doors;
+    readonly authenticators: Authenticators;
     readonly header: () => object;
     readonly hasHub: () => boolean;
   }): void {
-    const { frontEnd, doors, header, hasHub } = parts;
+    const { frontEnd, authenticators, header, hasHub } = parts;
     const { runtime, systemAccount } = this.#options;
     const { router } = frontEnd;
     const inquiry = new ClaimsInquiry(router, runtime, systemAccount, hasHub);
     this.#store.inquiry = inquiry;
     this.#review = (account) => {
-      reviewConnectedUsers(frontEnd, doors, account, this.#accounts.get(account));
+      reviewConnectedUsers(frontEnd, authenticators, account, this.#accounts.get(account));
     };
     this.#accounts.onChange((account) => {
       this.#review(account);

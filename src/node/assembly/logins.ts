@@ -3,7 +3,13 @@
  * services.
  */
 import type { Runtime } from '../../base/runtime.ts';
-import { AccountRegistry, CalloutInquiry, type CalloutRefusal, Doors, OperatorMode } from '../../auth/index.ts';
+import {
+  AccountRegistry,
+  CalloutInquiry,
+  type CalloutRefusal,
+  Authenticators,
+  OperatorMode,
+} from '../../auth/index.ts';
 import type { ServerIdentity } from '../../server/index.ts';
 import type { ServerOptions } from '../../config/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
@@ -12,7 +18,7 @@ import type { SubjectRouter } from '../../router/index.ts';
 
 export interface Logins {
   readonly accounts: AccountRegistry;
-  readonly doors: Doors;
+  readonly authenticators: Authenticators;
   /** Undefined: accounts and users come from the configuration. */
   readonly operator: OperatorMode | undefined;
 }
@@ -41,10 +47,10 @@ export function createLogins(
       registry: accounts,
       defaultDomains: options.defaultDomains,
     });
-  const doors = new Doors(options, {
+  const authenticators = new Authenticators(options, {
     ...parts,
     accounts: operator?.signedAccounts,
     callout: new CalloutInquiry(parts),
   });
-  return { accounts, doors, operator };
+  return { accounts, authenticators, operator };
 }

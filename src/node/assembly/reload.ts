@@ -107,7 +107,7 @@ function reloadLogins({ state: { options }, logins, frontEnd }: ReloadedParts, b
   const { security } = options;
   // A review asks the auth callout service about every client again.
   if (security.callout !== undefined && loginsOf(options) === loginsOf(before)) return;
-  logins.doors.configure(options);
+  logins.authenticators.configure(options);
   if (security.operator === undefined) logins.accounts.replace(security.accounts);
   else logins.operator?.reload(security.operator);
   reviewLogins(frontEnd, security);

@@ -8,7 +8,7 @@ import { CLAIM_FIELDS, type Fields, SCOPE, type Shape } from '../../../src/base/
 import { silentLogger } from '../../../src/base/logger.ts';
 import { readAccount } from '../../../src/auth/claims/index.ts';
 import type { AuthenticationOutcome } from '../../../src/server/rights/connection-auth.ts';
-import { Doors } from '../../../src/auth/login/index.ts';
+import { Authenticators } from '../../../src/auth/login/index.ts';
 import { DEFAULT_OPTIONS } from '../../../src/protocol/index.ts';
 import { load, problemsOf } from '../../config/fixture.ts';
 import { ManualRuntime } from '../../harness/manual-runtime.ts';
@@ -77,7 +77,9 @@ function logIn(
   const read = account(ofAccount);
   assert.ok(read.ok);
   const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
-  const door = new Doors(load(config).options, { runtime, logger: silentLogger, accounts }).door('client');
+  const authenticator = new Authenticators(load(config).options, { runtime, logger: silentLogger, accounts }).of(
+    'client',
+  );
   const nats = { type: 'user', version: 2, issuer_account: read.account.key, ...user };
   const jwt = keyring.key(signer).issue({ sub: keyring.key('key1').text, ...envelope, nats });
   const credentials = {
@@ -92,7 +94,7 @@ function logIn(
     host: '127.0.0.1',
     connectionType: 'STANDARD',
   } as const;
-  door.authenticate(attempt, (decided) => (outcome = decided));
+  authenticator.authenticate(attempt, (decided) => (outcome = decided));
   return outcome!;
 }
 

@@ -10,7 +10,7 @@ import { DEFAULT_OPTIONS } from '../../../src/protocol/index.ts';
 import { readAccount } from '../../../src/auth/claims/index.ts';
 import { mqttAttempt } from '../../../src/mqtt/mqtt-login.ts';
 import { credentialsFor } from '../../../src/leafnode/credentials.ts';
-import { type CalloutService, Doors } from '../../../src/auth/login/index.ts';
+import { type CalloutService, Authenticators } from '../../../src/auth/login/index.ts';
 import { reviewConnectedUsers } from '../../../src/auth/operator/connected-users.ts';
 import { load } from '../../config/fixture.ts';
 import { createTestUser, TestOperator } from '../../harness/operator.ts';
@@ -81,14 +81,16 @@ test("a callout's user without a name of its own keeps its login name, unless th
   const { options } = load(
     `authorization { user: auth, password: a, auth_callout { issuer: ${issuer.text}, auth_users: [auth] } }`,
   );
-  const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, callout }).door('client');
+  const authenticator = new Authenticators(options, { runtime: new ManualRuntime(), logger: silentLogger, callout }).of(
+    'client',
+  );
   const seen: unknown[] = [];
   for (const given of [
     { user: 'joe', pass: 'p' },
     { user: 'token', authToken: 'token' },
   ]) {
     const connect = { ...DEFAULT_OPTIONS, credentials: { ...DEFAULT_OPTIONS.credentials, ...given } };
-    door.authenticate(
+    authenticator.authenticate(
       { options: connect, nonce: undefined, host: '127.0.0.1', connectionType: 'STANDARD' },
       (outcome) => {
         if (outcome.kind === 'accepted')
@@ -111,11 +113,11 @@ test('users of an account that has left the configuration are told that they are
   const read = readAccount(keyring.accountJwt('APP'), options.security.operator!.trustedKeys);
   assert.ok(read.ok);
   const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
-  const doors = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, accounts });
-  const server = startServer({ authenticator: doors.door('client') });
+  const authenticators = new Authenticators(options, { runtime: new ManualRuntime(), logger: silentLogger, accounts });
+  const server = startServer({ authenticator: authenticators.of('client') });
   const jwt = keyring.userJwt({ key: 'key1', account: 'APP', isBearer: true, flaw: undefined });
   const client = await TestClient.connected(server, `CONNECT ${JSON.stringify({ jwt })}\r\n`);
-  reviewConnectedUsers(server.frontEnd, doors, read.account.key, undefined);
+  reviewConnectedUsers(server.frontEnd, authenticators, read.account.key, undefined);
   await client.expect("-ERR 'Authorization Violation'");
 });
 
@@ -139,12 +141,18 @@ test("a callout service is told the JWT that counts: a device's password, or els
     refused: () => undefined,
   };
   const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
-  const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, callout, accounts }).door(
-    'mqtt',
-  );
+  const authenticator = new Authenticators(options, {
+    runtime: new ManualRuntime(),
+    logger: silentLogger,
+    callout,
+    accounts,
+  }).of('mqtt');
   for (const pass of [own, 'secret', FOREIGN_JWT]) {
     const origin = { connectionId: 1, host: '127.0.0.1', port: 1 };
-    door.authenticate(mqttAttempt({ clientId: 'lamp', user: 'lamp', password: pass }, origin, 'MQTT'), () => undefined);
+    authenticator.authenticate(
+      mqttAttempt({ clientId: 'lamp', user: 'lamp', password: pass }, origin, 'MQTT'),
+      () => undefined,
+    );
   }
   assert.deepEqual(told, [own, sentinel, sentinel]);
 });
@@ -158,16 +166,20 @@ test("a former client's claims count as of its login: a revocation ends its righ
   const read = readAccount(keyring.accountJwt('APP'), options.security.operator!.trustedKeys);
   assert.ok(read.ok);
   const accounts = { current: () => read.account, lookup: () => Promise.resolve(read.account) };
-  const door = new Doors(options, { runtime: new ManualRuntime(), logger: silentLogger, accounts }).door('mqtt');
+  const authenticator = new Authenticators(options, {
+    runtime: new ManualRuntime(),
+    logger: silentLogger,
+    accounts,
+  }).of('mqtt');
   const hasRights = (flaw: Jwt['flaw']): boolean => {
     const decoded = decodeClaims(keyring.userJwt({ key: 'key1', account: 'APP', isBearer: true, flaw }));
     assert.ok(decoded.ok);
     const grant = { claims: decoded.claims, host: '127.0.0.1', atMs: Date.now() - 86_400_000 };
-    return door.rightsOf?.(read.account.key, { user: 'lamp', connectionType: 'MQTT', grant }) !== undefined;
+    return authenticator.rightsOf?.(read.account.key, { user: 'lamp', connectionType: 'MQTT', grant }) !== undefined;
   };
   assert.deepEqual(
     [undefined, 'expired', 'revoked', 'strangeSigner'].map((flaw) => hasRights(flaw as Jwt['flaw'])),
     [true, true, false, false],
   );
-  assert.ok(door.rightsOf?.(read.account.key, { user: 'lamp' }), 'a will that version 0.2 has stored');
+  assert.ok(authenticator.rightsOf?.(read.account.key, { user: 'lamp' }), 'a will that version 0.2 has stored');
 });

@@ -1,4 +1,6 @@
-/** Random attempts at every door of real servers, against the model of who may enter. `npm run logins` makes more. */
+/**
+ * Random attempts at every listener of real servers, against the model of who may enter. `npm run logins` makes more.
+ */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { byTier } from '../../harness/seeds.ts';

@@ -3,7 +3,7 @@
  * `SEEDS=300 npm test -- permissions/` runs more.
  */
 import assert from 'node:assert/strict';
-import { Door } from '../../../src/auth/login/door.ts';
+import { ListenerAuthenticator } from '../../../src/auth/login/listener-authenticator.ts';
 import { storedMessageOf } from '../../../src/mqtt/message-layout.ts';
 import type { Author } from '../../../src/mqtt/publish/author.ts';
 import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
@@ -63,7 +63,9 @@ const PLANTED: Record<string, { readonly change: Faulty; readonly symptom: RegEx
     symptom: /(trace|-\d+) arrives on .* without permission/,
   },
   'a will is checked only at CONNECT': {
-    change: faulty(Door, { rightsOf: (account, { user }) => ({ account, user, isSystemAccount: false }) }),
+    change: faulty(ListenerAuthenticator, {
+      rightsOf: (account, { user }) => ({ account, user, isSystemAccount: false }),
+    }),
     symptom: /will-\d+ arrives on .* without permission/,
   },
   'a member of a shared subscription acknowledges what it may not read': {

@@ -1,5 +1,5 @@
 /**
- * A door authenticates the clients of one listener. For each login it calls `decide`, fetches any slow proof that is
+ * Authenticates the clients of one listener. For each login it calls `decide`, fetches any slow proof that is
  * still needed, and calls it again. Each round uses the rules in force, so a reload also applies to logins that are
  * under way.
  */
@@ -46,7 +46,7 @@ export interface CalloutService {
   refused(refusal: { account: string; attempt: AuthenticationAttempt; user: string; reason: string }): void;
 }
 
-export interface DoorParts {
+export interface AuthenticatorParts {
   readonly runtime: Runtime;
   readonly known: KnownLogins;
   /** Undefined if the configuration has no operator, or no callout service can be asked. */
@@ -61,11 +61,11 @@ type Cancel = () => void;
 /** Three parts in base64url, of which the first is a JSON object. */
 const JWT = /^eyJ[\w-]*\.[\w-]*\.[\w-]*$/;
 
-export class Door implements Authenticator {
+export class ListenerAuthenticator implements Authenticator {
   rules: LoginRules;
-  readonly #parts: DoorParts;
+  readonly #parts: AuthenticatorParts;
 
-  constructor(rules: LoginRules, parts: DoorParts) {
+  constructor(rules: LoginRules, parts: AuthenticatorParts) {
     this.rules = rules;
     this.#parts = parts;
   }

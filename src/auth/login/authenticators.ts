@@ -1,19 +1,19 @@
 /**
- * Keeps a server's doors (door.ts), which say which logins each listener accepts, and updates them when the
- * configuration changes.
+ * Keeps an authenticator for each listener of a server, with the logins that this listener accepts, and updates them
+ * when the configuration changes.
  */
 import type { Logger } from '../../base/logger.ts';
 import type { AccountClaims, Admission, UserLogin } from '../claims/index.ts';
 import type { Authenticator, Identity } from '../../server/index.ts';
 import type { ServerOptions } from '../../config/index.ts';
-import { Door, type DoorParts } from './door.ts';
+import { ListenerAuthenticator, type AuthenticatorParts } from './listener-authenticator.ts';
 import { KnownLogins } from './known-logins.ts';
-import { type DoorSettings, loginRules } from './rules.ts';
+import { type LoginSettings, loginRules } from './rules.ts';
 import { admitUnderOperator } from './signed-users.ts';
 
 type LoginOptions = Pick<ServerOptions, 'security' | 'tls' | 'webSocket' | 'mqtt' | 'leafNodes'>;
 
-const DOORS = {
+const LISTENERS = {
   client: ({ security }) => ({ security }),
   websocket: ({ security, webSocket }) => ({ security: webSocket?.security ?? security }),
   mqtt: ({ security, mqtt }) => ({ security: mqtt?.security ?? security }),
@@ -25,17 +25,17 @@ const DOORS = {
   },
   // The monitoring port shows the users' names, and doesn't ask for the certificate that the client port may demand.
   console: ({ security, tls }) => ({ security, needsSecret: true, ...(tls?.verify === true && { takesNames: false }) }),
-} satisfies Record<string, (options: LoginOptions) => DoorSettings>;
+} satisfies Record<string, (options: LoginOptions) => LoginSettings>;
 
-export type DoorName = keyof typeof DOORS;
+export type ListenerName = keyof typeof LISTENERS;
 
-function leafSettings({ security, leafNodes }: LoginOptions): DoorSettings {
+function leafSettings({ security, leafNodes }: LoginOptions): LoginSettings {
   const login = leafNodes?.listener?.login;
   return { security: login?.security ?? security, openAccount: login?.account };
 }
 
-function settingsOf(door: DoorName, options: LoginOptions): DoorSettings {
-  return { takesNames: !mapsCertificates(options), ...DOORS[door](options) };
+function settingsOf(listener: ListenerName, options: LoginOptions): LoginSettings {
+  return { takesNames: !mapsCertificates(options), ...LISTENERS[listener](options) };
 }
 
 function mapsCertificates({ tls, webSocket, mqtt, leafNodes }: LoginOptions): boolean {
@@ -48,19 +48,19 @@ interface SignedLogin {
   readonly scope: string | undefined;
 }
 
-export class Doors {
+export class Authenticators {
   /** Logins that were refused because of `resolver_pinned_accounts`. */
   unpinnedLogins = 0;
-  readonly #parts: DoorParts;
+  readonly #parts: AuthenticatorParts;
   readonly #logger: Logger;
-  /** A door is prepared when it is first used. */
-  readonly #doors = new Map<DoorName, Door>();
+  /** Each is prepared when it is first used. */
+  readonly #byListener = new Map<ListenerName, ListenerAuthenticator>();
   readonly #signedLogins = new WeakMap<Identity, SignedLogin>();
   #options: LoginOptions;
 
   constructor(
     options: LoginOptions,
-    parts: Omit<DoorParts, 'known' | 'accepted' | 'refused'> & { readonly logger: Logger },
+    parts: Omit<AuthenticatorParts, 'known' | 'accepted' | 'refused'> & { readonly logger: Logger },
   ) {
     this.#options = options;
     this.#logger = parts.logger;
@@ -79,15 +79,16 @@ export class Doors {
   }
 
   /** Returns the same object for the life of the server. */
-  door(name: DoorName): Authenticator {
-    return this.#door(name);
+  of(name: ListenerName): Authenticator {
+    return this.#of(name);
   }
 
   /** Applies to all further logins, and to those that are still being decided. */
   configure(options: LoginOptions): void {
     this.#options = options;
     this.#parts.known.begin();
-    for (const [name, door] of this.#doors) door.rules = loginRules(settingsOf(name, options), this.#parts.known);
+    for (const [name, authenticator] of this.#byListener)
+      authenticator.rules = loginRules(settingsOf(name, options), this.#parts.known);
     this.#warnOfUsersWithoutProof();
   }
 
@@ -97,7 +98,7 @@ export class Doors {
    */
   review(identity: Identity, account: AccountClaims | undefined): Admission | undefined {
     const past = this.#signedLogins.get(identity);
-    const { rules } = this.#door('client');
+    const { rules } = this.#of('client');
     if (past === undefined || rules.operator === undefined) return undefined;
     if (account === undefined) {
       // Only a reload removes an account from a resolver in memory.
@@ -114,16 +115,16 @@ export class Doors {
     return admission;
   }
 
-  #door(name: DoorName): Door {
-    return this.#doors.getOrInsertComputed(
+  #of(name: ListenerName): ListenerAuthenticator {
+    return this.#byListener.getOrInsertComputed(
       name,
-      () => new Door(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts),
+      () => new ListenerAuthenticator(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts),
     );
   }
 
   #warnOfUsersWithoutProof(): void {
     if (mapsCertificates(this.#options)) return;
-    const securities = Object.values(DOORS).map((settings) => settings(this.#options).security);
+    const securities = Object.values(LISTENERS).map((settings) => settings(this.#options).security);
     const defaults = securities.map(({ anonymous }) => (anonymous.kind === 'user' ? anonymous.user : undefined));
     const users = [...new Set(securities)]
       .flatMap(({ accounts }) => accounts.flatMap((account) => account.users))
