@@ -31,7 +31,7 @@ import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
 import type { Offer } from '../publish/captures.ts';
 import { PublishLine } from '../publish/publish-line.ts';
-import { Receipts } from '../publish/receipts.ts';
+import { PubAcks } from '../publish/pub-acks.ts';
 import type { ReleaseOutcome } from '../publish/releases.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import { FULL_STORE_PAUSE_MS } from '../time-limits.ts';
@@ -238,9 +238,9 @@ export class Intake {
       void this.#hold({ ...message, payload: Buffer.from(payload) }, ack, packet.dup);
       return;
     }
-    const receipts = new Receipts(this.#settled);
-    ack.outcome = receipts;
-    this.#account.dispatch.publish(message, this.#device.author, receipts, this.#line);
+    const pubAcks = new PubAcks(this.#settled);
+    ack.outcome = pubAcks;
+    this.#account.dispatch.publish(message, this.#device.author, pubAcks, this.#line);
   }
 
   /**

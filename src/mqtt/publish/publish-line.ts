@@ -7,7 +7,7 @@ import type { TopicMessage } from '../core/index.ts';
 import type { Permitted } from '../../router/index.ts';
 import type { BrokerContext } from '../context.ts';
 import type { Author } from './author.ts';
-import type { Receipts } from './receipts.ts';
+import type { PubAcks } from './pub-acks.ts';
 
 const MAX_BYTES = 4 * 1024 * 1024;
 /** Memory of a waiting message, beside its subject, headers and payload. */
@@ -17,7 +17,7 @@ export interface WaitingPublish {
   /** Owns its payload. */
   readonly message: Permitted<TopicMessage>;
   readonly author: Author;
-  readonly receipts: Receipts | undefined;
+  readonly pubAcks: PubAcks | undefined;
   readonly headerBytes: number;
   /** False until the write of its retained copy has ended. */
   isReady: boolean;

@@ -3,15 +3,15 @@ import { StoreError } from '../store/store-error.ts';
 import type { Awaiting, Stored } from '../store/stream-link.ts';
 
 /** Gathers the answers of the streams to one message. The first failure counts. */
-export class Receipts implements Awaiting {
+export class PubAcks implements Awaiting {
   failure: StoreError | undefined;
   /** The answer of `$MQTT_msgs` to a message with an id. */
   outcome: 'stored' | 'duplicate' | StoreError | undefined;
   #open = 1;
-  readonly #settled: (receipts: Receipts) => void;
+  readonly #settled: (pubAcks: PubAcks) => void;
 
   /** `settled` is called once, possibly during `Dispatch.publish`. */
-  constructor(settled: (receipts: Receipts) => void) {
+  constructor(settled: (pubAcks: PubAcks) => void) {
     this.#settled = settled;
   }
 
@@ -28,22 +28,22 @@ export class Receipts implements Awaiting {
 }
 
 /** Resolves when the requests that `send` has made are answered. */
-export function failureOf(send: (receipts: Receipts) => void): Promise<StoreError | undefined> {
+export function failureOf(send: (pubAcks: PubAcks) => void): Promise<StoreError | undefined> {
   return new Promise((resolve) => {
-    const receipts = new Receipts(({ failure }) => {
+    const pubAcks = new PubAcks(({ failure }) => {
       resolve(failure);
     });
-    send(receipts);
-    receipts.answered();
+    send(pubAcks);
+    pubAcks.answered();
   });
 }
 
-export function notingDuplicate(receipts: Receipts): Awaiting {
+export function notingDuplicate(pubAcks: PubAcks): Awaiting {
   return {
     answered: (outcome) => {
       const isDuplicate = (outcome as Stored).duplicate === true;
-      receipts.outcome = outcome instanceof StoreError ? outcome : isDuplicate ? 'duplicate' : 'stored';
-      receipts.answered(outcome);
+      pubAcks.outcome = outcome instanceof StoreError ? outcome : isDuplicate ? 'duplicate' : 'stored';
+      pubAcks.answered(outcome);
     },
   };
 }
