@@ -7,7 +7,7 @@ import { invariant, NewerVersionError } from '../base/errors.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { nextSlice, spend, type Sliced } from '../base/concurrency/slices.ts';
 import type { Entry, GroupHandle, LogIndex } from '../raft/index.ts';
-import { BatchApplier, type PlaceOf } from './entries/batch-applier.ts';
+import { BatchApplier, type SeqAndTimeOf } from './entries/batch-applier.ts';
 import { StreamPages } from './stream-pages.ts';
 import {
   ENTRY_ATOMIC_BATCH,
@@ -168,8 +168,8 @@ export class StreamReplica {
   }
 
   /** See `BatchApplier.adopt`. */
-  adopt(entry: Entry, placeOf: PlaceOf): void {
-    this.#batches.adopt(entry, this.#begin(entry), placeOf);
+  adopt(entry: Entry, seqAndTimeOf: SeqAndTimeOf): void {
+    this.#batches.adopt(entry, this.#begin(entry), seqAndTimeOf);
     this.#finish(false);
   }
 

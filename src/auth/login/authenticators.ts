@@ -27,14 +27,14 @@ const LISTENERS = {
   console: ({ security, tls }) => ({ security, needsSecret: true, ...(tls?.verify === true && { takesNames: false }) }),
 } satisfies Record<string, (options: LoginOptions) => LoginSettings>;
 
-export type ListenerName = keyof typeof LISTENERS;
+export type AuthenticatorName = keyof typeof LISTENERS;
 
 function leafSettings({ security, leafNodes }: LoginOptions): LoginSettings {
   const login = leafNodes?.listener?.login;
   return { security: login?.security ?? security, openAccount: login?.account };
 }
 
-function settingsOf(listener: ListenerName, options: LoginOptions): LoginSettings {
+function settingsOf(listener: AuthenticatorName, options: LoginOptions): LoginSettings {
   return { takesNames: !mapsCertificates(options), ...LISTENERS[listener](options) };
 }
 
@@ -54,7 +54,7 @@ export class Authenticators {
   readonly #parts: AuthenticatorParts;
   readonly #logger: Logger;
   /** Each is prepared when it is first used. */
-  readonly #byListener = new Map<ListenerName, ListenerAuthenticator>();
+  readonly #byListener = new Map<AuthenticatorName, ListenerAuthenticator>();
   readonly #signedLogins = new WeakMap<Identity, SignedLogin>();
   #options: LoginOptions;
 
@@ -79,7 +79,7 @@ export class Authenticators {
   }
 
   /** Returns the same object for the life of the server. */
-  of(name: ListenerName): Authenticator {
+  of(name: AuthenticatorName): Authenticator {
     return this.#of(name);
   }
 
@@ -115,7 +115,7 @@ export class Authenticators {
     return admission;
   }
 
-  #of(name: ListenerName): ListenerAuthenticator {
+  #of(name: AuthenticatorName): ListenerAuthenticator {
     return this.#byListener.getOrInsertComputed(
       name,
       () => new ListenerAuthenticator(loginRules(settingsOf(name, this.#options), this.#parts.known), this.#parts),

@@ -14,11 +14,11 @@ export interface ClosedStreamParts {
 }
 
 /** `config` is the one with which the stream's log starts. */
-type Origin = Pick<Parameters<typeof createStream>[0], 'account' | 'createdUs' | 'config'>;
+type Creation = Pick<Parameters<typeof createStream>[0], 'account' | 'createdUs' | 'config'>;
 
 export function closedStream(
   parts: ClosedStreamParts,
-  { account, createdUs, config }: Origin,
+  { account, createdUs, config }: Creation,
   group: GroupHandle,
 ): { readonly stream: ReturnType<typeof createStream>; readonly consumers: ConsumerSet } {
   const { runtime, outlet } = parts;

@@ -1,7 +1,7 @@
 /** Tells which sequences and times the messages of a record had, as far as the pages of their blocks are intact. */
 import type { LogIndex } from '../../raft/index.ts';
 import { IndexRanges } from '../../storage/index.ts';
-import type { Place } from '../entries/batch-applier.ts';
+import type { SeqAndTime } from '../entries/batch-applier.ts';
 import { BlockColumns, readBlockHeader } from '../store/block-columns.ts';
 import { hasBit } from '../store/block-subjects.ts';
 
@@ -42,18 +42,18 @@ export class SurvivingBlocks {
     [this.lastSeq, this.lastEntry] = [header.lastSeq, block.lastEntry];
   }
 
-  /** The places of an entry's live messages, by their positions. Undefined if the entry lies between two blocks. */
-  take(index: LogIndex): ReadonlyMap<number, Place> | undefined {
-    const places = new Map<number, Place>();
+  /** Sequences and times of an entry's live messages, by position. Undefined if the entry lies between two blocks. */
+  take(index: LogIndex): ReadonlyMap<number, SeqAndTime> | undefined {
+    const stored = new Map<number, SeqAndTime>();
     for (let block = this.#blocks[this.#at]; block !== undefined && block.id <= index; block = this.#blocks[this.#at]) {
       const { entries, positions, seqs, times } = (this.#columns ??= new BlockColumns(block.page));
       for (; this.#slot < entries.length && entries[this.#slot]! <= index; this.#slot++) {
         const [slot, seq] = [this.#slot, seqs[this.#slot]!];
         if (!isLive(block, slot)) continue;
-        if (entries[slot] === index) places.set(positions[slot]!, { seq, timeUs: times[slot]! });
+        if (entries[slot] === index) stored.set(positions[slot]!, { seq, timeUs: times[slot]! });
         else this.#missed.addRange(seq, seq);
       }
-      if (block.lastEntry >= index) return places;
+      if (block.lastEntry >= index) return stored;
       [this.#at, this.#slot, this.#columns] = [this.#at + 1, 0, undefined];
     }
     return undefined;
