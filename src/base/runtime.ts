@@ -3,6 +3,7 @@
  * process. The server uses a `Runtime` for these, so that the simulator can run a whole cluster in one process on a
  * virtual clock, and repeat a run exactly from its seed.
  */
+import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import type { TimestampUs } from './brand.ts';
 
@@ -21,7 +22,10 @@ export interface ProcessUsage {
 }
 
 export interface Runtime {
-  /** Monotonic clock in milliseconds, with a fraction. It never jumps, and only differences are meaningful. */
+  /**
+   * Monotonic clock in milliseconds, with a fraction. Nobody can set it, and only differences are meaningful. It counts
+   * the time in which the machine was suspended, although timers may not.
+   */
   monotonicMs(): number;
   /**
    * The system clock, which may be set forward or back at any time. Use it to show times, never for decisions that
@@ -113,10 +117,37 @@ class SystemClock {
   }
 }
 
+/** The system's uptime has steps of 10 ms. */
+const UPTIME_ERROR_MS = 20;
+
+/**
+ * The monotonic clock with the time in which the machine was suspended, which Linux leaves out. The uptime has that
+ * time, but is slow to read. So it is only read when the system clock has moved against the monotonic one.
+ */
+class BootClock {
+  #systemAheadMs = Date.now() - performance.now();
+  #uptimeAheadMs = uptime() * 1000 - performance.now();
+  #suspendedMs = 0;
+
+  nowMs(): number {
+    const nowMs = performance.now();
+    const movedMs = Date.now() - nowMs - this.#systemAheadMs;
+    if (Math.abs(movedMs) <= UPTIME_ERROR_MS) return nowMs + this.#suspendedMs;
+    const uptimeAheadMs = uptime() * 1000 - performance.now();
+    // A suspend moves both. The uptime alone may leap, if a container has its own and that can't always be read.
+    const suspendedMs = Math.min(movedMs, uptimeAheadMs - this.#uptimeAheadMs);
+    if (suspendedMs > UPTIME_ERROR_MS) this.#suspendedMs += suspendedMs;
+    this.#systemAheadMs += movedMs;
+    this.#uptimeAheadMs = uptimeAheadMs;
+    return nowMs + this.#suspendedMs;
+  }
+}
+
 /** The unit in which the system counts the disk traffic of a process. */
 const BLOCK_BYTES = 512;
 const RESOLVED = Promise.resolve();
 const systemClock = new SystemClock();
+const bootClock = process.platform === 'linux' ? new BootClock() : undefined;
 
 /** Returns the system's time. Only for the few places without a `Runtime`. */
 export function systemTimeUs(): TimestampUs {
@@ -145,7 +176,7 @@ class SystemTimer implements Timer {
 
 export class SystemRuntime implements Runtime {
   monotonicMs(): number {
-    return performance.now();
+    return bootClock?.nowMs() ?? performance.now();
   }
 
   wallUs(): TimestampUs {
