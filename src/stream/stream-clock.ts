@@ -179,9 +179,15 @@ export class StreamClock {
     this.#isFresh = false;
   }
 
-  /** The stream's last message has the time `timestampUs`, perhaps from another stream whose clock was ahead. */
+  /**
+   * The stream's last message has the time `timestampUs`, perhaps from another stream whose clock was ahead. The log's
+   * time stays, so the difference is a lead, and makes no message older.
+   */
   reached(timestampUs: TimestampUs): void {
-    if (timestampUs > this.#entryUs) this.applied(timestampUs);
+    const nowMs = elapsedMs(this.#runtime);
+    if (timestampUs <= this.#slowUs(nowMs)) return;
+    this.#lastUs = timestampUs;
+    this.#lastMs = nowMs;
   }
 
   /** The state was restored from a checkpoint, whose last entry had the time `timestampUs`. */

@@ -207,6 +207,25 @@ day("a mirror whose clock was wrong for a moment keeps its origin's later messag
   assert.equal((await streamInfo(day.client, 'M'))?.state.messages, 0);
 });
 
+day("a promoted mirror keeps the messages from before a jump of its origin's clock", { nodes: 1 }, async (day) => {
+  const [node] = day.nodes;
+  const config = { name: 'M', max_age: AGE_MS * NS_PER_MS, duplicate_window: 1e9, num_replicas: 1 };
+  const count = async () => (await day.stage.eventually('M answers', () => streamInfo(day.client, 'M'))).state.messages;
+  await day.create('S', 2, { num_replicas: 1 });
+  node.setClock(30 * DAY_MS);
+  await day.fill('S', 1);
+  node.setClock(0);
+  await day.create('M', 0, { ...config, mirror: { name: 'S' }, subjects: [] });
+  assert.ok(await api(day.client, 'STREAM.UPDATE.M', { ...config, subjects: ['M'] }));
+  await day.stage.world.sleep(AGE_MS / 4);
+  assert.equal(await count(), 3);
+  await day.fill('M', 1);
+  await restart(day, day.nodes, 'crash');
+  assert.equal(await count(), 4);
+  await day.stage.world.sleep(1.25 * AGE_MS);
+  assert.equal(await count(), 0);
+});
+
 for (const nodes of [1, 3]) {
   day(`clocks jump at drawn moments, with R${nodes}`, { nodes, ...(nodes > 1 && SECOND_TIER) }, async (day) => {
     const { world, random } = day.stage;
