@@ -6,6 +6,7 @@
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import type { TimestampUs } from './brand.ts';
+import { MIN_CLOCK_STEP_US } from './time-limits.ts';
 
 /** Disposing of a timer cancels it. */
 export interface Timer extends Disposable {
@@ -80,8 +81,6 @@ export function waitAtMost(runtime: Runtime, limitMs: number, work: Promise<void
   });
 }
 
-/** A change of the system clock by less than this is not applied to moments in the past. */
-const CLOCK_STEP_US = 1e6;
 /** The time of day at which each runtime's monotonic clock showed zero. */
 const offsetsUs = new WeakMap<Runtime, number>();
 
@@ -92,7 +91,7 @@ const offsetsUs = new WeakMap<Runtime, number>();
 export function wallUsAt(runtime: Runtime, monotonicMs: number): TimestampUs {
   const measuredUs = runtime.wallUs() - Math.round(runtime.monotonicMs() * 1000);
   let offsetUs = offsetsUs.get(runtime) ?? Infinity;
-  if (Math.abs(measuredUs - offsetUs) >= CLOCK_STEP_US) offsetsUs.set(runtime, (offsetUs = measuredUs));
+  if (Math.abs(measuredUs - offsetUs) >= MIN_CLOCK_STEP_US) offsetsUs.set(runtime, (offsetUs = measuredUs));
   return (offsetUs + Math.round(monotonicMs * 1000)) as TimestampUs;
 }
 

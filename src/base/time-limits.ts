@@ -70,7 +70,7 @@ export const DISK_PAUSE_MS = DISK_STALL_MS / 4;
 /** Longest time for which a slice of long work holds the event loop. */
 export const SLICE_MS = 5;
 /** A smaller change of the system clock is no step: it may come from reading two clocks one after the other. */
-export const MIN_CLOCK_STEP_MS = SECOND_MS;
+export const MIN_CLOCK_STEP_US = 1_000_000;
 /** Smallest jump forward of the clock, or between the clocks of two leaders, that is excluded from the ages of messages. */
 export const MIN_CLOCK_JUMP_US = 10_000_000;
 /** Time limit for asking the system how much space is free. */

@@ -1,20 +1,20 @@
-/** Logs a line when the system clock was changed, or the machine was suspended. */
+/** Logs a line when the system clock was changed. */
 import { CLOCK_CHECK_MS } from '../base/time-limits.ts';
-import { ClockWatch } from '../base/time/clock-watch.ts';
+import type { NodeClock } from '../base/time/node-clock.ts';
+import { US_PER_MS } from '../base/time/units.ts';
 import { goDurationText } from '../base/time/go-duration.ts';
 import { type Logger, logSentence } from '../base/logger.ts';
-import type { Runtime, Timer } from '../base/runtime.ts';
+import type { Timer } from '../base/runtime.ts';
 
 export class ClockReport {
-  readonly #runtime: Runtime;
+  readonly #clock: NodeClock;
   readonly #logger: Logger;
-  readonly #watch: ClockWatch;
+  #movedUs = 0;
   #timer: Timer;
 
-  constructor(runtime: Runtime, logger: Logger) {
-    this.#runtime = runtime;
+  constructor(clock: NodeClock, logger: Logger) {
+    this.#clock = clock;
     this.#logger = logger;
-    this.#watch = new ClockWatch(runtime);
     this.#timer = this.#lookLater();
   }
 
@@ -23,8 +23,10 @@ export class ClockReport {
   }
 
   #lookLater(): Timer {
-    return this.#runtime.after(CLOCK_CHECK_MS, () => {
-      const stepMs = Math.round(this.#watch.takeStepMs());
+    return this.#clock.after(CLOCK_CHECK_MS, () => {
+      const { movedUs } = this.#clock;
+      const stepMs = Math.round((movedUs - this.#movedUs) / US_PER_MS);
+      this.#movedUs = movedUs;
       if (stepMs > 0) {
         this.#logger.warn(
           logSentence(`The system's clock went forward by ${goDurationText(stepMs)}: new messages get the new time`, {

@@ -20,7 +20,6 @@
  * encryption/ encrypts values on their way to the disk. docs/internals/storage.md has the details.
  */
 export type { CheckpointRoot, PageVersion } from './checkpoint-store.ts';
-export { ClockJumps } from './clock-jumps.ts';
 export {
   type Cell,
   ColdRecords,

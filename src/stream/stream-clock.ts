@@ -12,8 +12,8 @@
 import type { TimestampUs } from '../base/brand.ts';
 import { elapsedMs, type Runtime } from '../base/runtime.ts';
 import { MIN_CLOCK_JUMP_US } from '../base/time-limits.ts';
+import { NodeClock } from '../base/time/node-clock.ts';
 import { US_PER_MS } from '../base/time/units.ts';
-import type { ClockJumps } from '../storage/index.ts';
 import { type ClockStep, timeAfterUs, timeBeforeUs } from './clock-steps.ts';
 import { FRESH_AFTER_MS, HISTORY_US } from './time-limits.ts';
 
@@ -30,8 +30,7 @@ interface AgedState {
 }
 
 export class StreamClock {
-  readonly #runtime: Runtime;
-  readonly #jumps: ClockJumps;
+  readonly node: NodeClock;
   readonly #state: () => AgedState;
   /** The stream's time at the last reading, and the monotonic clock at that moment. */
   #lastUs = 0;
@@ -42,7 +41,7 @@ export class StreamClock {
   #isFresh = false;
   /** Time of the last entry; 0 if there is none. */
   #entryUs = 0;
-  /** By how much the log's time is ahead of `ClockJumps.steadyUs`. */
+  /** By how much the log's time is ahead of `#steadyUs`. */
   #logAheadUs = -Infinity;
   /** True once an entry has shown that difference. Until then, it rests on the clock that the process started with. */
   #isMeasured = false;
@@ -52,18 +51,17 @@ export class StreamClock {
   /** Like `#logAheadUs`, for the last entry that this node has proposed in its term. */
   #proposedAheadUs = -Infinity;
 
-  constructor(runtime: Runtime, jumps: ClockJumps, state: () => AgedState) {
-    this.#runtime = runtime;
-    this.#jumps = jumps;
+  constructor(runtime: Runtime, state: () => AgedState) {
+    this.node = NodeClock.of(runtime);
     this.#state = state;
   }
 
   nowUs(): TimestampUs {
-    const nowMs = elapsedMs(this.#runtime);
-    this.#lastUs = Math.max(this.#runtime.wallUs(), this.#slowUs(nowMs));
+    const nowMs = elapsedMs(this.node);
+    this.#lastUs = Math.max(this.node.wallUs(), this.#slowUs(nowMs));
     this.#lastMs = nowMs;
     if (this.#entryUs > 0) {
-      const leadUs = this.#lastUs - this.#jumps.steadyUs() - this.#logAheadUs;
+      const leadUs = this.#lastUs - this.#steadyUs - this.#logAheadUs;
       // While the stream's time runs slow, so does the log's.
       if (leadUs < 0) this.#logAheadUs += leadUs;
       this.#leadUs = leadUs < MIN_CLOCK_JUMP_US ? 0 : leadUs;
@@ -79,7 +77,7 @@ export class StreamClock {
   /** The step that the leader must propose before an entry with the time of the last reading, if there is one. */
   get unloggedStep(): ClockStep | undefined {
     if (this.#leadUs === 0) return undefined;
-    const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.#jumps.steadyUs() + this.#proposedAheadUs);
+    const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.#steadyUs + this.#proposedAheadUs);
     if (this.#lastUs - beforeUs < MIN_CLOCK_JUMP_US) return undefined;
     return { beforeUs: Math.floor(beforeUs), afterUs: Math.floor(this.#lastUs) };
   }
@@ -96,7 +94,7 @@ export class StreamClock {
 
   /** This node has proposed an entry with the time `timestampUs`. */
   proposed(timestampUs: TimestampUs): void {
-    this.#proposedAheadUs = timestampUs - this.#jumps.steadyUs();
+    this.#proposedAheadUs = timestampUs - this.#steadyUs;
     this.#isMeasured = true;
   }
 
@@ -123,7 +121,7 @@ export class StreamClock {
   timeAfterUs(sinceUs: number, ageUs: number): number {
     const afterUs = timeAfterUs(this.#state().clockSteps, sinceUs, ageUs) + this.#leadUs;
     if (!this.#mayHaveLeftOrigin) return afterUs;
-    return Math.max(afterUs, sinceUs + ageUs + this.#slowUs(elapsedMs(this.#runtime)) - this.#originUs);
+    return Math.max(afterUs, sinceUs + ageUs + this.#slowUs(elapsedMs(this.node)) - this.#originUs);
   }
 
   /**
@@ -137,7 +135,7 @@ export class StreamClock {
 
   /** The origin's time, as far as a mirror can tell. */
   get #originUs(): number {
-    return Math.max(this.#runtime.wallUs(), this.#state().store.lastTimestampUs);
+    return Math.max(this.node.wallUs(), this.#state().store.lastTimestampUs);
   }
 
   /** True if the last reading had a lead, and less than `withinUs` of real time had passed since the entry of `sinceUs`. */
@@ -147,7 +145,7 @@ export class StreamClock {
 
   /** An entry with the leader's time `timestampUs` is applied. */
   applied(timestampUs: TimestampUs): void {
-    const nowMs = elapsedMs(this.#runtime);
+    const nowMs = elapsedMs(this.node);
     if (timestampUs > this.#slowUs(nowMs)) {
       this.#lastUs = timestampUs;
       this.#lastMs = nowMs;
@@ -165,9 +163,9 @@ export class StreamClock {
 
   /** A fresh entry shows the log's time. Of any other, it is only known that the log has been that far. */
   #followLog(timestampUs: TimestampUs): void {
-    const aheadUs = timestampUs - this.#jumps.steadyUs();
+    const aheadUs = timestampUs - this.#steadyUs;
     const isExact = this.#isFresh && this.#isFollowing;
-    const assumedUs = this.#isMeasured ? -Infinity : -this.#jumps.jumpedSinceUs(timestampUs);
+    const assumedUs = this.#isMeasured ? -Infinity : this.node.movedUs - this.#jumpedSinceUs(timestampUs);
     this.#logAheadUs = isExact ? aheadUs : Math.max(this.#logAheadUs, aheadUs, assumedUs);
     this.#isMeasured ||= isExact;
     this.#leadUs = 0;
@@ -184,7 +182,7 @@ export class StreamClock {
    * time stays, so the difference is a lead, and makes no message older.
    */
   reached(timestampUs: TimestampUs): void {
-    const nowMs = elapsedMs(this.#runtime);
+    const nowMs = elapsedMs(this.node);
     if (timestampUs <= this.#slowUs(nowMs)) return;
     this.#lastUs = timestampUs;
     this.#lastMs = nowMs;
@@ -202,6 +200,17 @@ export class StreamClock {
    */
   ageMs(timestampUs: TimestampUs): number {
     return this.#isFresh ? 0 : Math.max(0, Math.floor((this.nowUs() - timestampUs) / US_PER_MS));
+  }
+
+  /** The time of day as it would be if the clock had not been set since the start. */
+  get #steadyUs(): number {
+    return this.node.wallUs() - this.node.movedUs;
+  }
+
+  #jumpedSinceUs(sinceUs: number): number {
+    let jumpedUs = Math.min(0, this.node.movedUs);
+    for (const { toUs, byUs } of this.node.jumps) if (toUs > sinceUs) jumpedUs += byUs;
+    return Math.max(jumpedUs, this.node.movedUs);
   }
 
   #slowUs(nowMs: number): number {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TimestampUs } from '../../src/base/brand.ts';
-import { ClockJumps } from '../../src/storage/index.ts';
 import { type ClockStep, timeAfterUs, timeBeforeUs, withStep } from '../../src/stream/clock-steps.ts';
 import { StreamClock } from '../../src/stream/stream-clock.ts';
 import { FakeRuntime } from './stream-fixture.ts';
@@ -11,7 +10,7 @@ const HOUR_MS = 3_600_000;
 
 function started(): { readonly runtime: FakeRuntime; readonly clock: StreamClock } {
   const runtime = new FakeRuntime();
-  const clock = new StreamClock(runtime, new ClockJumps(runtime), () => ({
+  const clock = new StreamClock(runtime, () => ({
     clockSteps: [],
     config: {},
     store: { lastTimestampUs: 0 },
@@ -81,7 +80,7 @@ test('after a step, a quiet stream logs most of its time in few entries', () => 
   const runtime = new FakeRuntime();
   const clockSteps: ClockStep[] = [];
   const state = { clockSteps, config: {}, store: { lastTimestampUs: 0 } };
-  const clock = new StreamClock(runtime, new ClockJumps(runtime), () => state);
+  const clock = new StreamClock(runtime, () => state);
   clock.applied(clock.nowUs());
   runtime.advance(HOUR_MS);
   const afterUs = clock.nowUs();

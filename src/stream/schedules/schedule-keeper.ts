@@ -7,7 +7,6 @@ import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { CLOCK_CHECK_MS } from '../../base/time-limits.ts';
-import { ClockWatch } from '../../base/time/clock-watch.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { pause, type Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
@@ -33,9 +32,9 @@ export class ScheduleKeeper {
   readonly #diskGate: UpkeepContext['diskGate'];
   readonly #gate: UpkeepContext['entryGate'];
   readonly #runtime: Runtime;
-  readonly #clockWatch: ClockWatch;
-  /** Returns the stream's time. */
-  readonly #streamUs: () => number;
+  readonly #clock: UpkeepContext['clock'];
+  /** `NodeClock.movedUs` when all schedules were planned. */
+  #plannedAfterUs = 0;
   readonly #logger: Logger;
   readonly #reader: MessageReader;
   readonly #produce: UpkeepContext['produce'];
@@ -54,15 +53,14 @@ export class ScheduleKeeper {
     this.#diskGate = options.diskGate;
     this.#gate = options.entryGate;
     this.#runtime = options.runtime;
-    this.#clockWatch = new ClockWatch(options.runtime);
-    this.#streamUs = () => options.clock.nowUs();
+    this.#clock = options.clock;
     this.#logger = options.logger;
     this.#reader = options.reader;
     this.#produce = options.produce;
     this.#due = new DeadlineHeap((seq) => this.#state.schedules.has(seq));
     this.#timer = new WallTimer(options.runtime, { minMs: SCHEDULES_TOGETHER_MS, maxMs: CLOCK_CHECK_MS }, () => {
-      // If the system clock was changed, the old plan is wrong.
-      if (this.#clockWatch.takeStepMs() === 0) void this.#work(() => this.#fire());
+      // If the clock has jumped, the old plan is wrong.
+      if (this.#clock.node.movedUs === this.#plannedAfterUs) void this.#work(() => this.#fire());
       else this.#replan();
     });
     this.#unwatch = options.state.schedules.watch((seq) => {
@@ -80,7 +78,6 @@ export class ScheduleKeeper {
 
   /** The clock was moved ahead on purpose, so the plan is still right, and only the timer is late. */
   timeSkipped(): void {
-    this.#clockWatch.takeStepMs();
     this.#timer.cancel();
     this.schedule();
   }
@@ -130,6 +127,7 @@ export class ScheduleKeeper {
 
   #allSchedules(): number[] {
     this.#due.clear();
+    this.#plannedAfterUs = this.#clock.node.movedUs;
     return [...this.#state.schedules.seqs()];
   }
 
@@ -143,7 +141,7 @@ export class ScheduleKeeper {
     }
     const schedule = ScheduleMessage.parse(message);
     const nowUs = this.#runtime.wallUs();
-    const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#streamUs() });
+    const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#clock.nowUs() });
     if (next !== undefined) this.#due.push(next.atUs, seq);
     else this.#logger.warn({ seq, zone: schedule?.zone }, 'stream.schedule_not_understood');
   }
@@ -187,7 +185,7 @@ export class ScheduleKeeper {
     if (message === 'unavailable') return message;
     const schedule = message && ScheduleMessage.parse(message);
     const nowUs = this.#runtime.wallUs();
-    const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#streamUs() });
+    const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#clock.nowUs() });
     if (schedule === undefined || next === undefined || next.atUs > nowUs) return undefined;
     const { store, config } = this.#state;
     const transform = transformOf(config.subjectTransform, () => this.#runtime.random());

@@ -1,0 +1,110 @@
+/**
+ * The runtime of one server, and the only place that detects a jump of its time of day: a move against the monotonic
+ * clock. It remembers the jumps forward, so that they make no stored message older (stream/stream-clock.ts).
+ */
+import type { TimestampUs } from '../brand.ts';
+import { type ProcessUsage, realTime, type Runtime, type Timer } from '../runtime.ts';
+import { MIN_CLOCK_STEP_US } from '../time-limits.ts';
+import { US_PER_MS } from './units.ts';
+
+const MAX_JUMPS = 16;
+/** A reading this soon after the last look has no jump before it, so most readings need only the system clock. */
+const LOOK_AFTER_US = 10_000;
+
+/** The time jumped forward by `byUs`, to `toUs` or a moment earlier. */
+export interface Jump {
+  readonly toUs: number;
+  readonly byUs: number;
+}
+
+export const NO_JUMPS: readonly Jump[] = [];
+
+export class NodeClock implements Runtime {
+  readonly real: Runtime;
+  readonly usage?: () => ProcessUsage;
+  readonly #machine: Runtime;
+  #jumps = NO_JUMPS;
+  #movedUs = 0;
+  /** By how much the time was ahead of the monotonic clock at the last look. Time that a test skips is left out. */
+  #aheadUs: number;
+  /** The machine's time of day at the last look. */
+  #lookedUs = 0;
+
+  constructor(machine: Runtime) {
+    this.real = realTime(machine);
+    if (machine.usage !== undefined) this.usage = machine.usage.bind(machine);
+    this.#machine = machine;
+    this.#aheadUs = this.real.wallUs() - machine.monotonicMs() * US_PER_MS;
+  }
+
+  /** A server gives all its parts the same clock. A part that is tested alone gets one of its own. */
+  static of(runtime: Runtime): NodeClock {
+    return runtime instanceof NodeClock ? runtime : new NodeClock(runtime);
+  }
+
+  wallUs(): TimestampUs {
+    const machineUs = this.#machine.wallUs();
+    if (machineUs < this.#lookedUs || machineUs > this.#lookedUs + LOOK_AFTER_US) this.#look(machineUs);
+    return machineUs;
+  }
+
+  /** The sum of all jumps since the start, forward and back. It stays the same number until the next one. */
+  get movedUs(): number {
+    this.wallUs();
+    return this.#movedUs;
+  }
+
+  /** The jumps forward that no jump back has undone, oldest first. It stays the same array until they change. */
+  get jumps(): readonly Jump[] {
+    this.wallUs();
+    return this.#jumps;
+  }
+
+  /** Adds jumps that this process has not seen itself. */
+  learn(jumps: readonly Jump[]): void {
+    this.#jumps = [...jumps, ...this.#jumps];
+  }
+
+  #look(machineUs: number): void {
+    const aheadUs = (this.#machine.real?.wallUs() ?? machineUs) - this.monotonicMs() * US_PER_MS;
+    const byUs = Math.round(aheadUs - this.#aheadUs);
+    this.#aheadUs = aheadUs;
+    this.#lookedUs = machineUs;
+    if (Math.abs(byUs) < MIN_CLOCK_STEP_US) return;
+    this.#movedUs += byUs;
+    if (byUs < 0) this.#jumps = takenBack(this.#jumps, -byUs);
+    else this.#jumps = [...this.#jumps, { toUs: machineUs, byUs }].slice(-MAX_JUMPS);
+  }
+
+  monotonicMs(): number {
+    return this.#machine.monotonicMs();
+  }
+
+  defer(task: () => void): void {
+    this.#machine.defer(task);
+  }
+
+  soon(task: () => void): void {
+    this.#machine.soon(task);
+  }
+
+  after(delayMs: number, task: () => void): Timer {
+    return this.#machine.after(delayMs, task);
+  }
+
+  random(): number {
+    return this.#machine.random();
+  }
+
+  heldMs(): number {
+    return this.#machine.heldMs?.() ?? 0;
+  }
+}
+
+/** The time jumped back by `backUs`, which undoes the latest jumps forward. */
+function takenBack(jumps: readonly Jump[], backUs: number): readonly Jump[] {
+  const last = jumps.at(-1);
+  if (last === undefined) return jumps;
+  if (last.byUs < backUs + MIN_CLOCK_STEP_US) return takenBack(jumps.slice(0, -1), Math.max(0, backUs - last.byUs));
+  return jumps.with(-1, { ...last, toUs: last.toUs - backUs, byUs: last.byUs - backUs });
+}
