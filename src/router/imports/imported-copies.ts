@@ -28,21 +28,38 @@ export function importedCopies(
     .importsOf(byteString(subject))
     .map(([importer, local]) => ({ account: importer, subject: fromByteString(local) }));
   if (match.handlers.length === 0) return copies;
-  // Together with mappings, imports can lead back to one that was passed already.
-  const follow = (local: string, { handlers }: MatchResult, passed: readonly object[]): void => {
-    for (const { subscriber, imported } of handlers) {
-      const to = imported === undefined && !passed.includes(subscriber) ? subscriber.destinationOf?.(local) : undefined;
-      if (to === undefined) continue;
-      const source = new Source('request', router.account(to.account));
-      const [request, address] = [new Message(), Buffer.from(to.subject)];
-      request.setSubject(address, 0, address.length);
-      const mapped = router.path.map(source, request, false);
-      if (source.isLost) continue;
-      const remote = mapped.addressBuffer.toString('utf8', mapped.addressStart, mapped.addressEnd);
-      copies.push({ account: to.account, subject: remote });
-      follow(remote, source.match(mapped), [...passed, subscriber]);
-    }
-  };
-  follow(subject, match, []);
-  return copies;
+  return [...copies, ...arrivalsAfter(router, { subject, match }, ({ handlers }) => handlers)];
+}
+
+/** A message in an account: its subject after that account's mappings, and its receivers there. */
+interface Arrival extends ImportedCopy {
+  readonly match: MatchResult;
+}
+
+/** Undefined if a mapping drops the message. */
+export function arrivalIn(router: Accounts, account: string, subject: Buffer): Arrival | undefined {
+  const source = new Source('request', router.account(account));
+  const message = new Message();
+  message.setSubject(subject, 0, subject.length);
+  const mapped = router.path.map(source, message, false);
+  if (source.isLost) return undefined;
+  const address = mapped.addressBuffer.toString('utf8', mapped.addressStart, mapped.addressEnd);
+  return { account, subject: address, match: source.match(mapped) };
+}
+
+/**
+ * Follows a message from account to account, through those of its receivers that `followed` selects. `passed`: together
+ * with mappings, imports can lead back to one that the message has come through.
+ */
+export function arrivalsAfter(
+  router: Accounts,
+  { subject, match }: Omit<Arrival, 'account'>,
+  followed: (match: MatchResult) => readonly MatchResult['handlers' | 'plain'][number][],
+  passed: readonly object[] = [],
+): Arrival[] {
+  return followed(match).flatMap(({ subscriber, imported }) => {
+    const to = imported === undefined && !passed.includes(subscriber) ? subscriber.destinationOf?.(subject) : undefined;
+    const next = to && arrivalIn(router, to.account, Buffer.from(to.subject));
+    return next === undefined ? [] : [next, ...arrivalsAfter(router, next, followed, [...passed, subscriber])];
+  });
 }
