@@ -3,6 +3,7 @@ import { describeCopy } from '../../base/api/copy-progress.ts';
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
+import { identityOf } from './closed-stream.ts';
 import { settingInForce } from './settings.ts';
 
 export function streamText(info: StreamInfo, output: Output): string {
@@ -100,11 +101,6 @@ function origins({ config, mirror, sources }: StreamInfo): readonly Fact[] {
     ]);
   }
   return facts;
-}
-
-/** Sources may have the same name, and differ in their domain, account or subjects. */
-function identityOf({ name, external, filter_subject, subject_transforms = [] }: StreamSource): string {
-  return JSON.stringify([name, external?.api ?? '', filter_subject ?? '', subject_transforms.map(({ src }) => src)]);
 }
 
 function originText(origin: StreamSource, info: StreamSourceInfo | undefined): string {
