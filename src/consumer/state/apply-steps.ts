@@ -74,7 +74,8 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
       state.takeBack(consumerSeq, seq);
     },
     raiseFloor: (consumerSeq, seq) => {
-      state.raiseFloorTo(consumerSeq, seq);
+      // A new filter may have moved the position back since the leader noted its floor.
+      state.raiseFloorTo(consumerSeq, Math.min(seq, state.deliveredStreamSeq));
     },
     scheduleReplay: (replay) => {
       state.replay = replay;
