@@ -2,7 +2,7 @@
  * Finds the entries that a group needs from files which were missing or too short at the start, and has them repaired.
  * The scrubber would find them too, but only at its pace. This damage is known, so nothing here waits.
  */
-import { isClosedStorage, UnavailableError } from '../../base/errors.ts';
+import { UnavailableError } from '../../base/errors.ts';
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import { IndexRanges, type NodeStorage } from '../../storage/index.ts';
 import type { Group } from '../group/group.ts';
@@ -43,7 +43,7 @@ export class CutFileCheck {
         // The scrubber's pass follows anyway, and the node must not stay unready for ever.
         this.#isListed = true;
         this.#suspects.clear();
-        if (!isClosedStorage(error)) this.#host.readFailed(error);
+        this.#host.readFailed(error);
       })
       .finally(() => (this.#working = undefined));
   }

@@ -89,9 +89,8 @@ export class Scrubber {
     if (this.#working !== undefined || this.#isOff || !isDue) return;
     this.#working = this.#work()
       .catch((error: unknown) => {
-        if (isClosedStorage(error)) return;
-        // The next pass may fare better. If none does, the passes become overdue.
-        this.#pass = undefined;
+        // The next pass may fare better. If none does, the passes become overdue. A stop keeps the position.
+        if (!isClosedStorage(error)) this.#pass = undefined;
         this.#options.host.readFailed(error);
       })
       .finally(() => (this.#working = undefined));
