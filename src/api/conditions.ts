@@ -2,7 +2,7 @@
 import { RESTORE_NAME_IN_USE, STREAM_NOT_FOUND, type ApiError } from '../base/api/api-errors.ts';
 import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../base/api/call-conditions.ts';
 import { headerValue } from '../base/headers/header-block.ts';
-import { parseRfc3339 } from '../base/time/rfc3339.ts';
+import { parseTimeUs } from '../base/time/go-time.ts';
 import type { StreamAssignment } from '../cluster/index.ts';
 import type { Call } from './call.ts';
 
@@ -13,7 +13,7 @@ import type { Call } from './call.ts';
 export function unmetCondition({ request }: Call, assignment: StreamAssignment | undefined): ApiError | undefined {
   if (request.headers.length === 0) return undefined;
   const created = headerValue(request.headers, IF_CREATED_HEADER);
-  if (created !== undefined && parseRfc3339(created) !== assignment?.createdUs) return STREAM_NOT_FOUND;
+  if (created !== undefined && parseTimeUs(created) !== assignment?.createdUs) return STREAM_NOT_FOUND;
   const needsMirror = headerValue(request.headers, IF_MIRROR_HEADER) !== undefined;
   return needsMirror && assignment?.config.mirror === undefined ? RESTORE_NAME_IN_USE : undefined;
 }

@@ -104,6 +104,7 @@ const GOOD: readonly (readonly [what: string, patterns: readonly string[]])[] = 
 
 const BAD: readonly (readonly [what: string, patterns: readonly string[]])[] = [
   ['times', ['@at  2099-01-01T00:00:00Z', '@at 2099-01-01T00:00:00', '@AT 2099-01-01T00:00:00Z', '@at', '@at 1']],
+  ['dates', ['@at 2099-02-31T09:00:00Z', '@at 2099-01-01T24:00:00Z', '@at 2099-01-01t00:00:00z']],
   ['intervals', ['@every 999ms', '@every  1s', '@every', '@every 1', '@every -1s', '@every 1h x']],
   ['names', ['@Daily', '@daily ', '@minutely', 'foo']],
   ['numbers of fields', ['* * * * *', '* * * * * * *']],

@@ -85,6 +85,10 @@ test('if a schedule missed several times, it fires only for the last of them', (
   assert.equal(last('0 0 3 * * *', '2026-01-08T02:00:00Z', '2026-01-09T01:59:59Z'), '2026-01-09T02:00:00.000Z');
 });
 
+test('a stored @at schedule whose date does not exist fires on the day that it runs over to', () => {
+  assert.deepEqual(parseSchedule('@at 2099-02-31T09:00:00Z'), { kind: 'once', atUs: Date.UTC(2099, 2, 3, 9) * 1000 });
+});
+
 test('an @at schedule fires at its time, even if that is long past', () => {
   const pattern = parseSchedule('@at 2020-01-01T01:00:00+01:00')!;
   assert.equal(

@@ -27,13 +27,15 @@ export function parseGoTime(text: string): GoTime {
   return { ok: true, timeUs: timeUs as TimestampUs, text: parser.shown };
 }
 
+/** Like `parseGoTime`, but returns only the time, or undefined. */
+export function parseTimeUs(text: string): TimestampUs | undefined {
+  const time = parseGoTime(text);
+  return time.ok ? time.timeUs : undefined;
+}
+
 /** Formats `timeUs` like the text in `sent` that it comes from, if there is one; otherwise in UTC. */
 export function formatAsSent(timeUs: TimestampUs, sent: readonly string[] = []): string {
-  const text = sent.find((each) => {
-    const time = parseGoTime(each);
-    return time.ok && time.timeUs === timeUs;
-  });
-  return text ?? formatRfc3339(timeUs);
+  return sent.find((text) => parseTimeUs(text) === timeUs) ?? formatRfc3339(timeUs);
 }
 
 interface NumberForm {

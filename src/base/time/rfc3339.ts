@@ -1,4 +1,4 @@
-/** Formats and parses times as RFC 3339 in UTC. */
+/** Formats times as RFC 3339 in UTC. go-time.ts parses them. */
 import type { TimestampUs } from '../brand.ts';
 import { writePaddedDecimal } from '../bytes/byte-writing.ts';
 
@@ -6,7 +6,6 @@ import { writePaddedDecimal } from '../bytes/byte-writing.ts';
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 /** The zero time of Go, in microseconds relative to 1970. */
 const ZERO_TIME_US = -62_135_596_800_000_000 as TimestampUs;
-const RFC3339 = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?([Zz]|[+-]\d\d:\d\d)$/;
 
 /** Formats a time in UTC with as many digits as needed. 0 means "never" and becomes Go's zero time. */
 export function formatRfc3339(timestampUs: number): string {
@@ -57,14 +56,4 @@ export function writeRfc3339(target: Buffer, at: number, timestampUs: number): n
   }
   target[to++] = 0x5a;
   return to;
-}
-
-/** Parses a time and rounds it up to microseconds; undefined if `value` is not a time. */
-export function parseRfc3339(value: string): TimestampUs | undefined {
-  const match = RFC3339.exec(value);
-  if (match === null) return undefined;
-  const [, date, clock, fraction = '', zone] = match;
-  const milliseconds = Date.parse(`${date!}T${clock!}${zone!.toUpperCase()}`);
-  if (Number.isNaN(milliseconds)) return undefined;
-  return (milliseconds * 1000 + Math.ceil(Number(fraction.padEnd(9, '0')) / 1000)) as TimestampUs;
 }

@@ -4,7 +4,7 @@
  */
 import { STREAM_NOT_FOUND } from '../../base/api/api-errors.ts';
 import { IF_CREATED_HEADER } from '../../base/api/call-conditions.ts';
-import { parseRfc3339 } from '../../base/time/rfc3339.ts';
+import { parseTimeUs } from '../../base/time/go-time.ts';
 import { byteString } from '../../base/text/byte-string.ts';
 import { parseObject } from '../../base/text/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -80,7 +80,7 @@ export class UserSession {
 
   /** Returns a session whose requests a stream refuses unless it has this creation time. Empty: any stream will do. */
   expecting(created: string): UserSession {
-    if (created !== '' && parseRfc3339(created) === undefined)
+    if (created !== '' && parseTimeUs(created) === undefined)
       throw new ConsoleError(400, "A stream's creation time must be a time in RFC 3339");
     return new UserSession(this.identity, this.#parts, created);
   }

@@ -4,7 +4,8 @@
  * computes when it fires.
  */
 import { parseDurationNs } from '../../base/time/go-duration.ts';
-import { parseRfc3339 } from '../../base/time/rfc3339.ts';
+import { parseTimeUs } from '../../base/time/go-time.ts';
+import { parseLaxTime } from '../former/lax-times.ts';
 import { MAX_SCHEDULE_INTERVAL_NS, MIN_SCHEDULE_INTERVAL_NS } from '../time-limits.ts';
 import { lastCronTime, nextCronTime, parseCron, type CronFields } from './cron.ts';
 
@@ -27,7 +28,7 @@ export type SchedulePattern =
 
 export function parseSchedule(text: string): SchedulePattern | undefined {
   if (text.startsWith('@at ')) {
-    const atUs = parseRfc3339(text.slice('@at '.length));
+    const atUs = parseLaxTime(text.slice('@at '.length));
     return atUs === undefined ? undefined : { kind: 'once', atUs };
   }
   if (text.startsWith('@every ')) {
@@ -38,6 +39,12 @@ export function parseSchedule(text: string): SchedulePattern | undefined {
   }
   const fields = parseCron(NAMED.get(text) ?? text);
   return fields === undefined ? undefined : { kind: 'cron', fields };
+}
+
+/** True for a pattern that replicas would accept although its time does not exist. The leader refuses it. */
+export function hasInvalidTime(text: string): boolean {
+  const time = text.startsWith('@at ') ? text.slice('@at '.length) : '';
+  return parseLaxTime(time) !== undefined && parseTimeUs(time) === undefined;
 }
 
 /** The time from which a schedule's next firing is computed. */

@@ -1,5 +1,5 @@
 /** The console's actions on a consumer's dead letters: finding their streams, listing them, and sending them back. */
-import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
+import { parseTimeUs } from '../../../base/time/go-time.ts';
 import { activeIn, SETTING_PREFIX } from '../../../base/api/setting-keys.ts';
 import { StoredDeadLetter, type StreamMessage } from '../../../consumer/index.ts';
 import type { Answers, ConsumerInfoJson } from '../../../console/shapes.ts';
@@ -77,6 +77,6 @@ function consumerIn(input: ActionInput): { readonly stream: string; readonly con
 }
 
 function decoded({ seq, time, hdrs = '', data = '' }: ApiMessage): StreamMessage {
-  const timestampUs = parseRfc3339(time) ?? 0;
+  const timestampUs = parseTimeUs(time) ?? 0;
   return { seq, timestampUs, headers: Buffer.from(hdrs, 'base64'), payload: Buffer.from(data, 'base64') };
 }

@@ -1,5 +1,5 @@
 /** The console's actions that read a stream: its messages, whole payloads, keys and subjects. */
-import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
+import { parseTimeUs } from '../../../base/time/go-time.ts';
 import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Answers } from '../../../console/shapes.ts';
@@ -30,7 +30,7 @@ export function readMessages(session: UserSession, input: ActionInput): Promise<
 export async function readLatestMessages(session: UserSession, input: ActionInput): Promise<Answers['latestMessages']> {
   const stored = new StoredMessages(session, name(input, 'stream'));
   const before = text(input, 'before');
-  if (before !== '' && parseRfc3339(before) === undefined)
+  if (before !== '' && parseTimeUs(before) === undefined)
     throw new ConsoleError(400, '"before" must be a time in RFC 3339');
   const firstLater = before === '' ? undefined : await stored.get({ start_time: before });
   const upTo = Math.min(sequence(input, 'upTo') || Infinity, (firstLater?.seq ?? Infinity) - 1);

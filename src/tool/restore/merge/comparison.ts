@@ -2,7 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { ArchivedMessage } from '../../../archive/index.ts';
 import { MQTT_STREAM_PREFIX } from '../../../base/api/mqtt-session-api.ts';
-import { parseRfc3339 } from '../../../base/time/rfc3339.ts';
+import { parseTimeUs } from '../../../base/time/go-time.ts';
 import type { ApiClient } from '../../connection/index.ts';
 import type { Messages } from '../../backup/archive-content.ts';
 import { consumersOf } from '../../streams/closed-stream.ts';
@@ -48,7 +48,7 @@ async function mayHaveRemoved(
   // The broker's sessions give way to those of the backup.
   if (expires(config) || stream.startsWith(MQTT_STREAM_PREFIX)) return true;
   const isLimited = [config.max_msgs, config.max_bytes, config.max_msgs_per_subject].some((each) => each > 0);
-  const hasLater = parseRfc3339(state.last_ts)! > lastUs;
+  const hasLater = parseTimeUs(state.last_ts)! > lastUs;
   if (hasLater && (isLimited || config.allow_rollup_hdrs)) return true;
   if (config.retention === 'limits') return false;
   return (await consumersOf(api, stream)).some(({ delivered }) => delivered.stream_seq > afterSeq);
