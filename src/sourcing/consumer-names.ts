@@ -62,10 +62,23 @@ export class ConsumerNames {
     return [...unedited, ...edited];
   }
 
-  /** True if an edit has added `source`, and a removed source differs from it only by having this `external`. */
-  mayHaveMoved(source: StreamSource, external: StreamSource['external']): boolean {
-    if (this.#stream.sourceHistory(indexName(source))?.generation === undefined) return false;
-    return this.#stream.sourceHistory(indexName({ ...source, external }))?.isRemoved === true;
+  /**
+   * The origins, as `originOf` names them, whose removed sources may have become one of these. An edit must have added
+   * that one, either with the same filters or under a prefix that has yet to work. The histories don't say in which edit.
+   */
+  originsLeftFor(sources: readonly StreamSource[]): ReadonlySet<string> {
+    const stream = this.#stream;
+    const added = sources.map(indexName).filter((index) => stream.sourceHistory(index)?.generation !== undefined);
+    if (added.length === 0) return new Set();
+    const removed = (stream.lineage().histories ?? []).filter(([, { isRemoved }]) => isRemoved);
+    const hasCopied = (index: string): boolean => stream.sourcePosition(index) !== undefined;
+    const settled = removed.filter(([index, { generation }]) => generation === undefined || hasCopied(index));
+    const known = new Set(settled.map(([index]) => originOf(index)));
+    const hasNewPrefix = added.some((index) => !hasCopied(index) && !known.has(originOf(index)));
+    const withoutOrigin = (index: string): string => index.slice(originOf(index).length);
+    const filters = new Set(added.map(withoutOrigin));
+    const moved = removed.filter(([index]) => hasNewPrefix || filters.has(withoutOrigin(index)));
+    return new Set(moved.map(([index]) => originOf(index)));
   }
 
   #isRepeated(source: StreamSource): boolean {

@@ -75,6 +75,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'description !== undefined',
     'mutant(ID, $&, false)',
   ],
+  [
+    'a former consumer goes although its source may have moved to another prefix',
+    'sourcing/origin-links.ts',
+    'if (mayHaveMoved ||',
+    'if (mutant(ID, mayHaveMoved, false) ||',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

@@ -253,21 +253,55 @@ scenario('a consumer outlasts a change of prefix that another source keeps', { n
   assert.equal((await consumersOfA(far)).length, 2);
 });
 
-scenario('an edit that adds an offline site keeps no former consumer', { nodes: 1, ...HUB }, async (stage) => {
-  const far = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
-  await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
-  await createStream(stage, 'T', { sources: [originIn('west', 'A')] });
-  await publish(stage);
-  const sites = [originIn('east', 'A'), originIn('north', 'A')];
-  for (const sources of [
-    [originIn('west', 'A'), sites[0]],
-    [{ ...originIn('west', 'A'), filter_subject: 'A.*' }, ...sites],
-  ]) {
-    await edit(stage, { sources });
+for (const [edited, filter] of [
+  ['its prefix', 'A.x.>'],
+  ['its prefix and filter', 'A.x.*'],
+] as const) {
+  scenario(
+    `a consumer outlasts an edit of ${edited} that adds a source in its place`,
+    { nodes: 1, ...HUB },
+    async (stage) => {
+      const far = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
+      const part = (site: string, filter_subject: string): object => ({ ...originIn(site, 'A'), filter_subject });
+      await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
+      await createStream(stage, 'T', { sources: [part('west', 'A.x.>')] });
+      await publish(stage);
+      await edit(stage, { sources: [part('mistyped', filter), part('west', 'A.y.>')] });
+      await publish(stage);
+      await publish(stage, 'A.x.1');
+      await restart(stage, stage.world.nodes);
+      await publish(stage);
+      await edit(stage, { sources: [part('west', filter), part('west', 'A.y.>')] });
+      await assertHolds(stage, 'A.x.1');
+      assert.equal((await consumersOfA(far)).length, 2);
+    },
+  );
+}
+
+scenario(
+  'a former consumer waits for an offline site only if the edit has added that',
+  { nodes: 1, ...HUB },
+  async (stage) => {
+    const far = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
+    await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
+    await createStream(stage, 'T', { sources: [originIn('west', 'A')] });
     await publish(stage);
-    assert.equal((await consumersOfA(far)).length, 1);
-  }
-});
+    const west = (filter_subject: string): object => ({ ...originIn('west', 'A'), filter_subject });
+    const [east, north] = [originIn('east', 'A'), originIn('north', 'A')];
+    const counts: number[] = [];
+    for (const sources of [
+      [originIn('west', 'A'), east],
+      [west('A.*'), east],
+      [west('A.>'), east, north],
+      [west('A.>'), east],
+    ]) {
+      await edit(stage, { sources });
+      await publish(stage);
+      counts.push((await consumersOfA(far)).length);
+    }
+    assert.deepEqual(counts, [1, 1, 2, 1]);
+  },
+);
 
 scenario('a consumer that a restore brings back outlasts all its successors', { nodes: 1, ...HUB }, async (stage) => {
   const far = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
