@@ -83,6 +83,18 @@ export function lastSharedSeq(copied: string, identity: string, ancestors: reado
   return sharedWith(own) ?? (throughBase === undefined ? undefined : Math.min(throughBase, Number(baseSeq)));
 }
 
+/** True unless the identity `copied` is one that the stream has had since it was created or restored. */
+export function isBeforeRestore(
+  copied: string,
+  identity: string,
+  ancestors: readonly Ancestor[],
+  createdUs: TimestampUs,
+): boolean {
+  const first = ancestors.findIndex(([each]) => each === identityOf(createdUs, ''));
+  const forks = identity.includes(SEPARATOR) ? ancestors.slice(Math.max(0, first)) : [];
+  return lastSharedSeq(copied, identity, forks) === undefined;
+}
+
 /** Returns the lineage for a backup that ends at `lastSeq`, of a stream that is known by these identities. */
 export function lineageOfBackup(lineage: Lineage, identities: readonly string[], lastSeq: number): object {
   const own = identities.filter((identity) => identity !== '').map((identity): Ancestor => [identity, lastSeq]);

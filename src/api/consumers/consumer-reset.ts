@@ -5,6 +5,7 @@
 import { decodeRequest, uint64 } from '../../base/api/api-decoder.ts';
 import { invalidJson } from '../../base/api/api-errors.ts';
 import { plainJsonError } from '../../base/text/json.ts';
+import type { ConsumerConfig } from '../../consumer/index.ts';
 import { asksForIdentity, originHeaders, readCopied } from '../../sourcing/index.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
@@ -26,10 +27,11 @@ export const CONSUMER_RESET: Endpoint = {
 async function reset(call: StreamCall): Promise<Answer> {
   const name = call.args[1]!;
   // In the reference server, the consumer itself subscribes to this call. So there is no answer if it does not exist.
-  if (call.consumers.info(name) === undefined) return { kind: 'raw', response: { kind: 'none' } };
+  const existing = call.consumers.info(name);
+  if (existing === undefined) return { kind: 'raw', response: { kind: 'none' } };
   const body = decodeRequest(call.request.body, REQUEST, false);
   if (!body.ok) return failure(invalidJson(plainJsonError(body.error)));
-  const history = await historyFor(call);
+  const history = await historyFor(call, existing.config);
   if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
@@ -46,11 +48,11 @@ async function reset(call: StreamCall): Promise<Answer> {
  * the identity all the same: without it, it would take the messages of a restored or recreated stream for those that it
  * has, and acknowledge them.
  */
-async function historyFor(call: StreamCall): Promise<SharedHistory> {
+async function historyFor(call: StreamCall, consumer: ConsumerConfig): Promise<SharedHistory> {
   const { headers } = call.request;
   if (!asksForIdentity(headers)) return UNCHECKED;
   const copied = readCopied(headers);
   const identity = await call.stream.identity();
-  if (copied.end !== undefined || copied.identity === identity) return sharedHistory(call);
+  if (copied.end !== undefined || copied.identity === identity) return sharedHistory(call, consumer);
   return { ok: true, lastSharedSeq: Infinity, headers: originHeaders({ identity, storage: undefined }) };
 }

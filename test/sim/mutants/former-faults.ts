@@ -81,6 +81,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'if (mayHaveMoved ||',
     'if (mutant(ID, mayHaveMoved, false) ||',
   ],
+  [
+    'a mirror confirms the restored jobs that it has passed over',
+    'api/consumers/shared-history.ts',
+    '...unseen,',
+    '...mutant(ID, unseen, []),',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

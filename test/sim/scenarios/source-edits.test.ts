@@ -387,6 +387,48 @@ for (const [kind, retention] of [
   );
 }
 
+scenario(
+  'a restored queue keeps a job that its mirror has passed over among others',
+  { nodes: 1, ...HUB },
+  async (stage) => {
+    const { world, operator } = stage;
+    const edge = startEdge(world, 'west');
+    const far = stage.client('west', { node: edge, stays: true });
+    const shop = new Shop(stage);
+    await shop.create({ A: { ...ORIGIN, retention: 'workqueue' } });
+    await createStream(stage, 'T', { mirror: originIn('hub', 'A') }, far);
+    await publish(stage, 'A.1');
+    edge.kill();
+    await publish(stage, 'A.2', 'A.3', 'A.4');
+    await shop.run('stream backup A DIR --consumers');
+    await api(operator.admin, 'STREAM.PURGE.A', { filter: 'A.3' });
+    edge.start();
+    await assertHolds(stage, 'A.1 A.2 A.4', far);
+    await shop.lose('A');
+    await shop.run('stream restore DIR');
+    await restart(stage, [edge]);
+    await world.sleep(SETTLED_MS);
+    assert.match(JSON.stringify(await streamInfo(far, 'T')), /has stopped/);
+    assert.deepEqual(await storedPayloads(operator.admin, 'A'), ['A.2', 'A.3', 'A.4']);
+  },
+);
+
+scenario(
+  'a mirror that is restored with its queue goes on after messages that it had not confirmed',
+  { nodes: 1 },
+  async (stage) => {
+    const shop = new Shop(stage);
+    await shop.create({ A: { ...ORIGIN, retention: 'workqueue' }, T: { mirror: { name: 'A' } } });
+    await publish(stage);
+    await stage.operator.admin.request('A.1', 'A.1');
+    assert.match(await shop.run('server backup DIR'), /^A +1$/m);
+    await shop.lose('T', 'A');
+    await shop.run('server restore DIR');
+    await publish(stage, 'A.2');
+    await assertHolds(stage, 'A.1 A.2');
+  },
+);
+
 for (const retention of ['limits', 'workqueue']) {
   scenario(
     `a source gets the messages under sequences that its ${retention} origin on an old disk has used again`,
