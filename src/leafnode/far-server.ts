@@ -28,6 +28,8 @@ export interface FarServer {
   readonly sendsReceipts: boolean;
   /** True if its consumers ignore the acks that are marked for another copy of their stream. */
   readonly readsAckMarks: boolean;
+  /** True if it knows `GROUPS_ONLY_FLAG`. */
+  readonly readsGroupsOnly: boolean;
   /** Numbers of its remote, and of that remote's attempt, that opened the connection. 0 if it does not name them. */
   readonly remote: number;
   readonly attempt: number;
@@ -113,6 +115,7 @@ function farServer(fields: JsonObject, name: string, serverId: string): FarServe
     linksSystem: flagIn(fields, 'links_system'),
     sendsReceipts: flagIn(fields, 'sends_receipts'),
     readsAckMarks: flagIn(fields, 'reads_ack_marks'),
+    readsGroupsOnly: flagIn(fields, 'reads_groups_only'),
     remote: numberIn(fields, 'remote_number'),
     attempt: numberIn(fields, 'remote_attempt'),
   };

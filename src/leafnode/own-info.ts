@@ -8,7 +8,7 @@ import type { GateRules } from './subject-gate.ts';
 const PROTOCOL = TRACING_PROTOCOL;
 
 /** This server's abilities beyond the protocol. Other servers ignore members that they don't know. */
-const ABILITIES = { skips_oversized: true, sends_receipts: true, reads_ack_marks: true };
+const ABILITIES = { skips_oversized: true, sends_receipts: true, reads_ack_marks: true, reads_groups_only: true };
 
 export interface OwnFacts {
   readonly serverId: string;

@@ -11,6 +11,12 @@ import type { AccountSubjects } from '../router/index.ts';
 
 export const STORED_FLAG = '$MILLRACE.STORED';
 const FLAG_BYTES = Buffer.from(STORED_FLAG);
+/**
+ * A second flag of this kind: the message is only for the queue groups that it names. A node sends such a copy when
+ * another node has passed the message on to it for a group, after the copy for all other receivers has crossed.
+ */
+export const GROUPS_ONLY_FLAG = '$MILLRACE.GROUPS';
+const GROUPS_ONLY_BYTES = Buffer.from(GROUPS_ONLY_FLAG);
 
 export const EXTENSION_WARNING =
   "The hub's JetStream is not extended to a leaf node: each side has its own streams, and a message that one side " +
@@ -28,4 +34,8 @@ export function isCaptured(account: AccountSubjects, { addressBuffer, addressSta
 
 export function withStoredFlag(groups: readonly Buffer[]): readonly Buffer[] {
   return [...groups, FLAG_BYTES];
+}
+
+export function withGroupsOnlyFlag(groups: readonly Buffer[]): readonly Buffer[] {
+  return [...groups, GROUPS_ONLY_BYTES];
 }

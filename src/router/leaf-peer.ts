@@ -2,7 +2,8 @@
 import type { Message } from '../protocol/index.ts';
 import { type Reach, REACH_FROM } from './reach.ts';
 import type { LinkPeer, Sender } from './subscription.ts';
-import type { Stallable } from './types.ts';
+
+export type LinkSender = Pick<Sender, 'publisher' | 'isOwn' | 'choice'>;
 
 /** The link to the server. */
 export interface LeafPort {
@@ -11,10 +12,10 @@ export interface LeafPort {
   /** Whether the permissions of the link allow sending the message. */
   mayLeave(message: Message): boolean;
   /**
-   * Copies and sends the message, for subscribers without a queue group and for one member of each group in `groups`.
-   * Returns false if it had to be dropped. `isOwn`: this server itself sends it.
+   * Copies and sends the message, for one member of each group in `groups`, and for all other receivers unless the
+   * sender's choice leaves those out. Returns false if it had to be dropped.
    */
-  send(message: Message, groups: readonly Buffer[], publisher: Stallable | undefined, isOwn: boolean): boolean;
+  send(message: Message, groups: readonly Buffer[], from: LinkSender): boolean;
 }
 
 export class LeafPeer implements LinkPeer {
@@ -62,10 +63,10 @@ export class LeafPeer implements LinkPeer {
     return this.#port.mayLeave(message);
   }
 
-  send(message: Message, { account, publisher, isOwn }: Sender, groups: readonly Buffer[]): boolean {
+  send(message: Message, from: Sender, groups: readonly Buffer[]): boolean {
     // The client may have subscribed to its reply inbox in this turn, and the other server must learn of that before
     // the request.
-    account.flushChanges();
-    return this.#port.send(message, groups, publisher, isOwn);
+    from.account.flushChanges();
+    return this.#port.send(message, groups, from);
   }
 }

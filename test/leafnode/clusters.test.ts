@@ -98,14 +98,14 @@ test("one member of a queue group receives a message, in the publisher's cluster
     assert.equal(sum(), 100);
   }));
 
-test('a message whose queue members have left two nodes reaches one beyond a link, and may repeat for others there', async () => {
+test('a message whose queue members have left two nodes reaches one beyond a link, and no others there again', async () => {
   const hubs = new TestCluster('hubs');
   const [first, second] = [startLinked('h1', HUB, hubs), startLinked('h2', HUB, hubs)];
   const spoke = startLinked('spoke', leafOf('h1'));
   try {
     await linked(spoke);
     const [near, other, far] = await Promise.all([client(first), client(second), client(spoke)]);
-    await far.roundTrip('SUB q 1\r\nSUB q G 2\r\n');
+    await far.roundTrip('SUB q 1\r\nSUB q $MILLRACE.GROUPS 3\r\nSUB q G 2\r\n');
     for (const member of [near, other]) await member.roundTrip('SUB q G 1\r\n');
     const groupAt = ({ frontEnd }: LinkedServer) =>
       frontEnd.router.account('$G').match(Buffer.from('q'), 0, 1).queues[0];
@@ -121,8 +121,7 @@ test('a message whose queue members have left two nodes reaches one beyond a lin
     hubs.release();
     await until('the group has all', () => count(far, 'MSG q 2') === passedOn);
     await far.roundTrip();
-    // A link can't carry a message for a queue group alone: see docs/internals/narrow-windows.md.
-    assert.equal(count(far, 'MSG q 1'), 20 + passedOn);
+    assert.equal(count(far, 'MSG q 1'), 20);
   } finally {
     await Promise.all([first, second, spoke].map((server) => server.stop()));
   }

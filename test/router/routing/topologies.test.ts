@@ -1,6 +1,7 @@
 /** A sample of random topologies. `npm run routing` runs more. With PEER, some also run on the reference server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OpenLink } from '../../../src/leafnode/open-link.ts';
 import { byTier, searchSeeds, SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import { type BatchOptions, runBatch } from './batch.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
@@ -29,6 +30,18 @@ async function assertAgrees(options: BatchOptions): Promise<void> {
 }
 
 test('random topologies of clusters, links, imports and mappings agree with the model', () => assertAgrees(SIMULATED));
+
+/** In this one, the members of a queue group on two nodes may not see the subject, and another is beyond a link. */
+const PASSED_ON: BatchOptions = { ...SIMULATED, seed: 930_112, only: 930_112_001 };
+
+test('a message that crosses a link again for a queue group agrees with the model', async () => {
+  assert.deepEqual((await runBatch(PASSED_ON)).failures, []);
+});
+
+test('the model finds a planted bug: a link gives the copy for a queue group to all receivers', async (t) => {
+  t.mock.getter(OpenLink.prototype, 'plain', () => true);
+  assert.equal((await runBatch(PASSED_ON)).failures.length, 1);
+});
 
 test('random topologies on complete servers, with streams and consumers, agree with the model', SECOND_TIER, () =>
   assertAgrees(REAL),
