@@ -15,8 +15,8 @@ const ZERO = 0x30;
 const CALL_PREFIX = Buffer.from('$JS.');
 const START_TIME = Buffer.from('start_time":');
 const CALL_WITH_START = /^\$JS\.[^.]+\.API\.(?:CONSUMER\.(?:DURABLE\.)?CREATE|DIRECT\.GET|STREAM\.MSG\.GET)\.([^.]+)/;
-/** A start time up to its last digit, if that is all that it has beyond whole microseconds. */
-const BEFORE_LAST_DIGIT = /^start_time":\s*"[^".]+\.\d{6}00(?=\d)/;
+/** A start time up to its last digit of nanoseconds. Clearing that moves a start back by at most 9 ns. */
+const BEFORE_LAST_DIGIT = /^start_time":\s*"[^".]+\.\d{8}(?=\d)/;
 const MAX_START_TIME_BYTES = 64;
 
 const numbers = new AckNumbers();

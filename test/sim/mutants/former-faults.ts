@@ -87,6 +87,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     '...unseen,',
     '...mutant(ID, unseen, []),',
   ],
+  [
+    'a start time with nanoseconds keeps its hop tag',
+    'leafnode/same-name-acks.ts',
+    'if (isHopTag(body[from + before.length]!))',
+    "if (isHopTag(body[from + before.length]!) && mutant(ID, true, before.endsWith('00')))",
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

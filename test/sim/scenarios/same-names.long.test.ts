@@ -119,13 +119,16 @@ scenario(
     const { west, east } = await mirrored(stage, ['job']);
     await addConsumer(east, 'S.C', {});
     const timeNs = BigInt((await pull(west, 'east', 'S.C')).reply.split('.').at(-2)!);
-    const pendingFrom = async (ns: bigint): Promise<number> => {
+    const createFrom = async (ns: bigint): Promise<ConsumerInfo> => {
       const opt_start_time = new Date(Number(ns / 1_000_000n)).toISOString().replace('Z', `${String(ns).slice(-6)}Z`);
       const body = { stream_name: 'S', config: { deliver_policy: 'by_start_time', opt_start_time } };
       const answer = await west.request(`${apiOf('east')}.CONSUMER.CREATE.S`, JSON.stringify(body));
-      return (JSON.parse(answer!.payload) as ConsumerInfo).num_pending;
+      return JSON.parse(answer!.payload) as ConsumerInfo;
     };
+    const pendingFrom = async (ns: bigint): Promise<number> => (await createFrom(ns)).num_pending;
     assert.deepEqual([await pendingFrom(timeNs), await pendingFrom(timeNs + 1n)], [1, 0]);
+    // The times of nats-server have any nanoseconds before the tag.
+    assert.match(JSON.stringify(await createFrom(timeNs + 450n)), /"opt_start_time":"[^"]+450?Z"/);
   },
 );
 
