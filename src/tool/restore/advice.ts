@@ -103,6 +103,17 @@ export class Adviser {
     return [`${purpose}: ${commandText('server restore', account.directory, options)}`];
   }
 
+  /** For a run that has saved its streams, but failed because messages kept moving between them. */
+  async forFailedRun({ at, manifest, streams }: SavedRun): Promise<string[]> {
+    const { directory, only, stream } = this.#request.account!;
+    const doubted = streams.filter(({ name }) => manifest?.streams.some((each) => each.stream === name && each.doubt));
+    const whole =
+      doubted.length > 0 && (await lastWholeRunOf(await streamChainsIn(directory), { at, streams: doubted }));
+    if (!whole) return [];
+    const options = { at: whole.at, account: only, stream, ...this.#consentsFor([]) };
+    return [`To take the last run that has succeeded: ${commandText('server restore', directory, options)}`];
+  }
+
   #commandFor({ members, refusals }: Refused, at: string | undefined): string {
     const { account, changes } = this.#request;
     const consents = this.#consentsFor(refusals);

@@ -75,13 +75,16 @@ export async function restoreUnits(all: readonly AccountRestore[], overall?: Rep
   for (const { rehearsal } of accounts) rehearsal?.end();
 }
 
-/** @throws {ToolError} if no run of the account is known to be its last finished one */
+/** @throws {ToolError} if the account's run has a flaw */
 async function survey(account: AccountRestore): Promise<Account> {
   const { run, request, context } = account;
   const planner = new Planner(request, context);
   const rehearsal = request.dryRun ? await planner.rehearsal() : undefined;
   const adviser = new Adviser(request, new Planner({ ...request, dryRun: false }, context, rehearsal), context);
-  if (run.flaw !== undefined) throw new AdvisedError(run.flaw, (await adviser.forMixedRun(run)).join('\n'));
+  if (run.flaw !== undefined) {
+    const advice = [...(await adviser.forFailedRun(run)), ...(await adviser.forMixedRun(run))];
+    throw new AdvisedError(run.flaw, advice.join('\n'));
+  }
   return { ...account, planner, rehearsal, adviser, members: await planner.candidatesOf(run) };
 }
 

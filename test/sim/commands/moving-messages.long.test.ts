@@ -66,6 +66,17 @@ class Account {
     await this.#stage.world.sleep(10_000);
   }
 
+  async refusedRestore(other: string): Promise<string> {
+    for (const name of [other, 'JOBS']) assert.ok(await api(this.#client, `STREAM.DELETE.${name}`));
+    const { code, text } = await runCommand(this.#stage.world, `server restore ${this.#backups}`);
+    assert.equal(code, 1, text);
+    return text;
+  }
+
+  async follow(advice: string): Promise<void> {
+    await this.#trial.run(advice);
+  }
+
   /** A program creates JOBS again and publishes, before a slow restore merges the backup into it. */
   async loseAndMerge(other: string): Promise<void> {
     const { world } = this.#stage;
@@ -191,7 +202,11 @@ scenario('a backup fails if jobs keep moving both ways, and the next one has the
     await account.fail(1);
     await account.redrive();
   };
+  await account.backUpDuring(() => Promise.resolve());
   assert.match(await account.backUpDuring(both, 1), /JOBS and A kept changing/);
+  const refusal = await account.refusedRestore('A');
+  assert.match(refusal, /kept changing.*\n.*that has succeeded: .* --at \S+\n.* --partial/);
+  await account.follow(/that has succeeded: millrace (.*)/.exec(refusal)![1]!);
   assert.doesNotMatch(await account.backUpDuring(() => Promise.resolve()), /kept changing/);
   await account.assertHasAllJobs('A');
 });
