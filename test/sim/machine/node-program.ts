@@ -72,7 +72,11 @@ function globalsOf(machine: ProgramMachine): Record<string, unknown> {
   const start =
     (repeats: boolean) =>
     (task: (value: unknown) => void, delayMs = 0, value?: unknown): object => {
-      const handle = { timer: undefined as Timer | undefined, unref: () => handle };
+      const handle = {
+        timer: undefined as Timer | undefined,
+        unref: () => handle,
+        [Symbol.dispose]: (): void => handle.timer?.cancel(),
+      };
       const arm = (): void => {
         handle.timer = own.after(delayMs, () => {
           if (repeats) arm();
@@ -163,7 +167,7 @@ function promisesOf({ process: own, beforeFileCall }: ProgramMachine): object {
       const close = atOnce(() => {
         fs.closeSync(fd);
       });
-      return { fd, writeFile, close, sync: atOnce(() => undefined) };
+      return { fd, writeFile, close, [Symbol.asyncDispose]: close, sync: atOnce(() => undefined) };
     }),
   };
 }
