@@ -4736,6 +4736,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.missedOutcome = null;
         Request.prototype.endHold = null;
         Request.prototype.sentPositions = null;
+        Request.prototype.awaitRevision = null;
         Request.prototype.join = null;
         Request.prototype.observe = null;
         Request.prototype.comeBack = null;
@@ -4755,7 +4756,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4831,6 +4832,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.ConsumerIds.encode(message.deletedConsumers, writer.uint32(/* id 55, wireType 2 =*/442).fork(), _depth + 1).ldelim();
             if (message.sentPositions != null && $Object.hasOwnProperty.call(message, "sentPositions"))
                 $root.millrace.SentPositions.encode(message.sentPositions, writer.uint32(/* id 56, wireType 2 =*/450).fork(), _depth + 1).ldelim();
+            if (message.awaitRevision != null && $Object.hasOwnProperty.call(message, "awaitRevision"))
+                $root.millrace.ApiAnswer.Revision.encode(message.awaitRevision, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -4982,6 +4985,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.sentPositions = $root.millrace.SentPositions.decode(reader, reader.size(), $undefined, _depth + 1, message.sentPositions);
                         message.call = "sentPositions";
+                        continue;
+                    }
+                case 61: {
+                        if (wireType !== 2)
+                            break;
+                        message.awaitRevision = $root.millrace.ApiAnswer.Revision.decode(reader, reader.size(), $undefined, _depth + 1, message.awaitRevision);
+                        message.call = "awaitRevision";
                         continue;
                     }
                 case 30: {

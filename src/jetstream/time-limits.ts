@@ -35,10 +35,12 @@ export const MIN_WINDOW_TO_REPEAT_MS = 4 * LEADER_WAIT_MS;
 /** How long a call waits for earlier publishes, which stay open while a stream has no quorum or no disk space. */
 export const EARLIER_PUBLISHES_MS = FAILOVER_MS;
 /**
- * How long the answer to a change of a stream waits until the catalogue on the client's node has that change. A node
- * that keeps up hears of it with the next heartbeat. To wait for one that doesn't could outlast the client's timeout.
+ * How long the answer to a change of a stream waits until the catalogue on the client's node has that change. The
+ * meta leader has waited for that already, unless the node is sick. A longer wait could outlast the client's timeout.
  */
 export const OWN_CATALOGUE_MS = 3 * HEARTBEAT_MS;
+/** How long a deletion waits for the replicas that could otherwise continue the stream. */
+export const CONFIRMATION_MS = 3 * NODE_ANSWER_MS;
 /** How long a node waits for a stream to become ready before it reports that it can't answer. */
 export const STREAM_READY_MS = FAILOVER_MS;
 /** After this time gets are tried again, perhaps at another replica. */
@@ -105,6 +107,7 @@ assertAscending({
   MIN_WINDOW_TO_REPEAT_MS,
 });
 assertAscending({ createStreamMs: NEW_STREAM_TIMEOUT_MS + OWN_CATALOGUE_MS, CLIENT_TIMEOUT_MS });
+assertAscending({ deleteStreamMs: NODE_ANSWER_MS + CONFIRMATION_MS + OWN_CATALOGUE_MS, CLIENT_TIMEOUT_MS });
 assertAscending({ REMOTE_GET_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS });
 assertAscending({ HANDOVER_TIMEOUT_MS, LEADER_WAIT_MS, HANDOVER_RETRY_MS });
 assertAscending({ CLEANING_WAIT_MS, LEADER_WAIT_MS });

@@ -93,6 +93,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'if (isHopTag(body[from + before.length]!))',
     "if (isHopTag(body[from + before.length]!) && mutant(ID, true, before.endsWith('00')))",
   ],
+  [
+    'a change of the catalogue is answered before the other nodes have it',
+    'jetstream/requests/catalogue-waits.ts',
+    '!host.fitness.isSick(others[at]!)',
+    'mutant(ID, $&, false)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

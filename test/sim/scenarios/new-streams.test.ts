@@ -54,3 +54,50 @@ scenario(
     }
   },
 );
+
+scenario(
+  'a far node captures the subjects of a new or edited stream once its call is answered',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { world, inspector } = stage;
+    const leader = world.node(inspector.processes[0]!.host.group(META_GROUP)!.status.leader!);
+    const far = world.nodes.find((node) => node !== leader)!;
+    const [near, other] = [leader, far].map((node) => stage.client('user', { node, stays: true }));
+    await Promise.all([near!.connected(), other!.connected()]);
+    world.network.path(leader.host, far.host).extraDelayMs = 2 * CATALOGUE_DELAY_MS;
+    for (let number = 0; number < STREAMS; number++) {
+      for (const call of ['CREATE', 'UPDATE']) {
+        const [name, subject] = [`S${number}`, `${call}.${number}`];
+        assert.ok(await api(near!, `STREAM.${call}.${name}`, { name, subjects: [subject] }));
+        assert.equal(outcomeOf(await other!.request(subject, 'x')).kind, 'done', subject);
+      }
+    }
+  },
+);
+
+scenario(
+  'a change of the catalogue waits for no heartbeat, and succeeds beside a frozen node',
+  { nodes: 3, inspected: {}, isTestOnly: true },
+  async (stage) => {
+    const { world, inspector } = stage;
+    const leader = world.node(inspector.processes[0]!.host.group(META_GROUP)!.status.leader!);
+    const client = stage.client('user', { node: leader, stays: true });
+    await client.connected();
+    const takesMs = async (call: string, body?: object): Promise<number> => {
+      const startMs = world.nowMs;
+      assert.ok(await api(client, `STREAM.${call}`, body), call);
+      return world.nowMs - startMs;
+    };
+    for (let number = 0; number < STREAMS; number++) {
+      assert.ok((await takesMs(`CREATE.S${number}`, { name: `S${number}` })) < 2 * PROMPT_MS);
+      assert.ok((await takesMs(`DELETE.S${number}`)) < 2 * PROMPT_MS);
+    }
+    await takesMs('CREATE.S', { name: 'S', num_replicas: 3 });
+    const leading = (await api<{ cluster: { leader: string } }>(client, 'STREAM.INFO.S'))!.cluster.leader;
+    world.nodes.find((node) => node !== leader && node.name !== leading)!.freeze(10_000);
+    await takesMs('UPDATE.S', { name: 'S', num_replicas: 3, max_msgs: 1 });
+    await world.sleep(1000);
+    assert.ok((await takesMs('CREATE.T', { name: 'T' })) < 2 * PROMPT_MS);
+    assert.ok((await takesMs('DELETE.S')) < 2 * PROMPT_MS);
+  },
+);
