@@ -4,6 +4,7 @@
 import { streamFailed } from '../base/api/api-errors.ts';
 import { failure, success } from './call.ts';
 import type { Endpoint } from './call.ts';
+import { deletionRefusal } from './streams/stream-delete.ts';
 
 export const ACCOUNT_PURGE: Endpoint = {
   subject: 'ACCOUNT.PURGE.*',
@@ -14,6 +15,11 @@ export const ACCOUNT_PURGE: Endpoint = {
     const account = args[0]!;
     if (/[\\/]/.test(account)) return failure(streamFailed('account name can not contain path separators'));
     await backend.cluster.meta.writer.barrier();
+    const refusals = await Promise.all(
+      backend.catalogue.streams(account).map((each) => deletionRefusal(backend, each)),
+    );
+    const refusal = refusals.find((error) => error !== undefined);
+    if (refusal !== undefined) return failure(refusal);
     await locks.run(account, async () => {
       for (const { name } of backend.catalogue.streams(account)) {
         const { kind } = await backend.cluster.meta.writer.change({ kind: 'deleteStream', account, name });

@@ -85,6 +85,12 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Cluster',
+    isNoticeable: true,
+    what: 'STREAM.DELETE and ACCOUNT.PURGE are [refused with 10050](guarantees.md#creating-and-deleting-streams) while most replicas of a stream can not be reached.',
+    why: '`nats-server` deletes the stream, although those replicas may go on acknowledging messages, which are then lost.',
+  },
+  {
+    topic: 'Cluster',
     what: 'CONSUMER.PEER.REMOVE and CONSUMER.PEER.EVACUATE are refused with 10075.',
     why: 'A consumer is part of its stream and has no replicas of its own.',
   },

@@ -86,7 +86,7 @@ export const REQUESTS: readonly RequestFields[] = [
   calls('STREAM.SNAPSHOT.KEPT', SNAPSHOT, { body: { deliver_subject: 'chunks' } }),
   calls('STREAM.INFO.KEPT', words('offset deleted_details subjects_filter')),
   calls('STREAM.NAMES STREAM.LIST', words('offset subject')),
-  calls('STREAM.DELETE.NEW', ['created']),
+  calls('STREAM.DELETE.NEW', ['created', 'abandon_replicas']),
   calls('STREAM.PURGE.KEPT', words('filter seq keep')),
   calls('STREAM.MSG.DELETE.KEPT', words('seq no_erase')),
   calls('STREAM.MSG.GET.KEPT DIRECT.GET.KEPT DIRECT.GET.KEPT.KEPT', GET),

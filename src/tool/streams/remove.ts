@@ -1,18 +1,23 @@
 /** The commands that empty and delete streams. */
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { count, integer, text } from '../parameters/index.ts';
+import { count, flag, integer, text } from '../parameters/index.ts';
 import { formatCountOf } from '../units.ts';
 import { FORCE, NAME } from './configure.ts';
 
 export const RM = command({
   summary: 'Delete a stream with all its messages and consumers',
-  parameters: { stream: NAME, force: FORCE },
+  parameters: {
+    stream: NAME,
+    abandonReplicas: flag('Also if most of its nodes can not be reached; what they accept meanwhile is lost'),
+    force: FORCE,
+  },
   examples: ['stream rm ORDERS --force'],
-  run: async ({ stream, force }, context) => {
+  run: async ({ stream, abandonReplicas, force }, context) => {
     const api = await context.api();
     await context.confirm(`Delete ${stream} with all its messages?`, force);
-    const answer = await api.request<object>(`STREAM.DELETE.${stream}`);
+    const body = abandonReplicas ? { abandon_replicas: true } : undefined;
+    const answer = await api.request<object>(`STREAM.DELETE.${stream}`, body);
     await context.output.document(answer, () => `Deleted ${stream}.\n`);
   },
 });

@@ -16,7 +16,7 @@ import { type Ack, type Ledger, pathOf } from './ledger.ts';
 export const EXCUSES = {
   lastSecond: "a disk's last second is lost",
   refusedDisk: 'messages are only on a disk that was taken away',
-  deletedOffline: 'a client deleted a stream whose nodes were all down',
+  deletedOffline: 'a client deleted a stream whose disks were all missing',
   keptIdentity: 'unaware disks keep an identity',
   twoHistories: 'two histories need a command',
   youngDisk: 'a young disk needs a command',

@@ -99,6 +99,18 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     '!host.fitness.isSick(others[at]!)',
     'mutant(ID, $&, false)',
   ],
+  [
+    'a stream is deleted although most of its replicas are cut off',
+    'api/streams/stream-delete.ts',
+    'silent.length === 0',
+    'mutant(ID, $&, true)',
+  ],
+  [
+    'a deletion succeeds although its replicas have not confirmed it',
+    'api/streams/stream-delete.ts',
+    'unaware.length === 0',
+    'mutant(ID, $&, true)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
-import { api } from '../clients/jetstream.ts';
+import { api, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { day } from '../disasters/day.ts';
 import { checkCensus } from '../epilogue/census.ts';
 import { holdsText } from '../machine/damage.ts';
 import { createStream, publishAll, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
+import type { Stage } from '../stage.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
 
 /** The node needs several batches to delete this many records. */
@@ -70,6 +71,67 @@ scenario(
     }
     stage.dismissClients();
     await checkCensus(stage, 'exact');
+  },
+);
+
+/** Creates a stream with one replica, away from the meta leader. Returns its node, and a client of the meta leader. */
+async function createFarStream(stage: Stage): Promise<{ name: string; far: ServerNode; client: Client }> {
+  const leader = stage.inspector.processes[0]!.host.group(META_GROUP)!.status.leader!;
+  const client = stage.client('user', { node: stage.world.node(leader), stays: true });
+  for (let number = 0; ; number++) {
+    const name = `S${number}`;
+    await createStream(stage, name, {}, client);
+    const far = stage.world.node((await streamInfo(client, name))!.cluster!.leader!);
+    if (far !== client.node) return { name, far, client };
+  }
+}
+
+async function errorOfDeletion(client: Client, name: string): Promise<string> {
+  return (await client.request(`$JS.API.STREAM.DELETE.${name}`, '', { timeoutMs: 5000 }))!.payload;
+}
+
+scenario(
+  'a deleted stream acknowledges nothing after the answer, even on a far node',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { name, far, client } = await createFarStream(stage);
+    const publisher = stage.client('publisher', { node: far, stays: true });
+    assert.match((await publisher.request(name, 'old'))!.payload, /"seq":1/);
+    stage.world.network.path(client.node.host, far.host).extraDelayMs = 100;
+    assert.ok(await api(client, `STREAM.DELETE.${name}`));
+    assert.equal((await publisher.request(name, 'new'))!.status, 503);
+  },
+);
+
+for (const wayOut of ['abandon_replicas', 'peer-remove']) {
+  scenario(
+    `a stream whose node is cut off is deleted only with ${wayOut}`,
+    { nodes: 3, inspected: {} },
+    async (stage) => {
+      const { world } = stage;
+      const { name, far, client } = await createFarStream(stage);
+      for (const node of world.nodes) world.network.cut(node.host, far.host);
+      for (const node of world.nodes) world.network.cut(far.host, node.host);
+      await world.sleep(1000);
+      assert.match(await errorOfDeletion(client, name), RegExp(`10050.* ${far.name} .*peer-remove.*abandon_replicas`));
+      assert.ok((await api<{ streams: string[] }>(client, 'STREAM.NAMES'))!.streams.includes(name));
+      const body = wayOut === 'peer-remove' ? undefined : { abandon_replicas: true };
+      if (body === undefined)
+        await stage.eventually('it is removed', () =>
+          api(stage.client('operator', { node: client.node, user: 'operator' }), 'SERVER.REMOVE', { peer: far.name }),
+        );
+      assert.equal((await tryApi(client, `STREAM.DELETE.${name}`, body)).kind, 'done');
+    },
+  );
+}
+
+scenario(
+  'a deletion that its only replica does not confirm reports no success',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { name, far, client } = await createFarStream(stage);
+    stage.world.network.cut(client.node.host, far.host);
+    assert.match(await errorOfDeletion(client, name), RegExp(`10008.*is deleted, but its replicas on ${far.name} `));
   },
 );
 

@@ -29,7 +29,7 @@ for (const [how, external] of Object.entries({ directly: undefined, 'by its doma
       late.freeze(FROZEN_MS);
       await world.sleep(FROZEN_MS / 2);
       for (const stream of first === 'mirror' ? ['T', 'S'] : ['S', 'T'])
-        assert.ok(await api(client, `STREAM.DELETE.${stream}`));
+        assert.ok(await api(client, `STREAM.DELETE.${stream}`, { abandon_replicas: true }));
       await createStream(stage, 'S', { ...QUEUE, num_replicas: 1 }, client);
       assert.ok(await addConsumer(client, `S.${name}`, {}));
       await client.request('S', 'owed');
