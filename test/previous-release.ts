@@ -16,25 +16,9 @@ const OUTSIDE = /^(conformance|launcher|auth|tool)\/.*\.test\.ts$/;
 const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
 /** Tests that expect what the changelog names as changed: each one's file, and the beginning of its title. */
-const OUTDATED: readonly (readonly [file: string, title: string])[] = [
-  // A client is disconnected without an error while the callout service is away.
-  ['auth/callout.long', 'the auth callout service accepts clients'],
-  // An empty answer no longer ends a `stream` response.
-  ['conformance/accounts.long', 'a singleton service can answer once'],
-  // Tools before 0.6.0 no longer have to read this version's backups.
-  ['tool/backup-versions.nightly', 'the old tool restores the current chain'],
-  // Gets are linearizable by default, so `--reads plain` now stores a setting.
-  ['tool/dead-letters.nightly', 'options set and remove the settings'],
-  // A backup needs `--map-account` in another account, and behind an API prefix.
-  ['tool/import.long', 'a backup is a source as well'],
-  ['tool/restore.nightly', 'a restore that the server gives up begins again'],
-  ['tool/silent-streams.nightly', 'a backup fails, saves the other streams'],
-  // The error for a file in an unknown encoding has other words.
-  ['tool/streams.long', 'configuration files are read in UTF-8 and UTF-16'],
-];
+const OUTDATED: readonly (readonly [file: string, title: string])[] = [];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
-const BUILDER = 'test/harness/release-builds.ts';
 
 const filters = process.argv.slice(2);
 const { version, commit } = LAST_RELEASE;
@@ -45,16 +29,12 @@ try {
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
   }
   for (const path of ['node_modules', '.git']) symlinkSync(join(ROOT, path), join(checkout, path));
-  // The release's own builder of earlier releases needs a package that is no longer installed.
-  cpSync(join(ROOT, BUILDER), join(checkout, BUILDER));
   // As deep as src/, because the launcher finds the executable by its own place.
   cpSync(join(ROOT, 'src'), join(checkout, 'current'), { recursive: true });
   for (const module of ENTRANCES) {
     writeFileSync(join(checkout, 'src', module, 'index.ts'), `export * from '../../current/${module}/index.ts';\n`);
   }
   for (const [file, title] of OUTDATED) editTest(file, `test('${title}`, `test.skip('${title}`);
-  // An empty `allow` list is refused. All tests of this file share the configuration, so it gets the upgrade's step.
-  editTest('conformance/permissions.long', 'publish: [], subscribe { allow: [] }', 'publish: ">", subscribe: ">"');
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
     .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));

@@ -180,7 +180,7 @@ spec:
               key: optional
               name: millrace-cluster
               optional: true
-        image: millrace:0.11.0
+        image: millrace:0.12.0
         lifecycle:
           preStop:
             exec:
@@ -360,7 +360,7 @@ spec:
               fieldPath: metadata.namespace
         - name: NODE_LABELS
           value: app=millrace
-        image: millrace:0.11.0
+        image: millrace:0.12.0
         name: password
         resources:
           limits:

@@ -4723,7 +4723,6 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.echo = null;
         Request.prototype.form = null;
         Request.prototype.rescue = null;
-        Request.prototype.serverId = null;
         Request.prototype.reachedNodes = null;
         Request.prototype.consoleView = null;
         Request.prototype.accountClients = null;
@@ -4756,7 +4755,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "serverId", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -4774,8 +4773,6 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.FormationRequest.encode(message.form, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
             if (message.rescue != null && $Object.hasOwnProperty.call(message, "rescue"))
                 $root.millrace.RescueStep.encode(message.rescue, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
-            if (message.serverId != null && $Object.hasOwnProperty.call(message, "serverId"))
-                $root.millrace.Empty.encode(message.serverId, writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
             if (message.reachedNodes != null && $Object.hasOwnProperty.call(message, "reachedNodes"))
                 $root.millrace.Empty.encode(message.reachedNodes, writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
             if (message.consoleView != null && $Object.hasOwnProperty.call(message, "consoleView"))
@@ -4894,13 +4891,6 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.rescue = $root.millrace.RescueStep.decode(reader, reader.size(), $undefined, _depth + 1, message.rescue);
                         message.call = "rescue";
-                        continue;
-                    }
-                case 13: {
-                        if (wireType !== 2)
-                            break;
-                        message.serverId = $root.millrace.Empty.decode(reader, reader.size(), $undefined, _depth + 1, message.serverId);
-                        message.call = "serverId";
                         continue;
                     }
                 case 14: {
@@ -5136,7 +5126,6 @@ export const millrace = $root.millrace = (() => {
         Reply.prototype.refused = null;
         Reply.prototype.form = null;
         Reply.prototype.rescue = null;
-        Reply.prototype.serverId = null;
         Reply.prototype.reachedNodes = null;
         Reply.prototype.consoleView = null;
         Reply.prototype.leafAccounts = null;
@@ -5160,7 +5149,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Reply.prototype, "outcome", {
-            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "serverId", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Reply.encode = function (message, writer, _depth) {
@@ -5180,8 +5169,6 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.FormationReply.encode(message.form, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
             if (message.rescue != null && $Object.hasOwnProperty.call(message, "rescue"))
                 $root.millrace.RescueAnswer.encode(message.rescue, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
-            if (message.serverId != null && $Object.hasOwnProperty.call(message, "serverId"))
-                $root.millrace.ServerId.encode(message.serverId, writer.uint32(/* id 13, wireType 2 =*/106).fork(), _depth + 1).ldelim();
             if (message.reachedNodes != null && $Object.hasOwnProperty.call(message, "reachedNodes"))
                 $root.millrace.NodeNames.encode(message.reachedNodes, writer.uint32(/* id 14, wireType 2 =*/114).fork(), _depth + 1).ldelim();
             if (message.consoleView != null && $Object.hasOwnProperty.call(message, "consoleView"))
@@ -5289,13 +5276,6 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.rescue = $root.millrace.RescueAnswer.decode(reader, reader.size(), $undefined, _depth + 1, message.rescue);
                         message.outcome = "rescue";
-                        continue;
-                    }
-                case 13: {
-                        if (wireType !== 2)
-                            break;
-                        message.serverId = $root.millrace.ServerId.decode(reader, reader.size(), $undefined, _depth + 1, message.serverId);
-                        message.outcome = "serverId";
                         continue;
                     }
                 case 14: {
@@ -5959,82 +5939,6 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return CatalogueIndex;
-    })();
-    millrace.ServerId = (function() {
-        const ServerId = function (properties) {
-            if (properties)
-                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
-                        this[keys[i]] = properties[keys[i]];
-        };
-        ServerId.prototype.serverId = "";
-        ServerId.encode = function (message, writer, _depth) {
-            if (!writer)
-                writer = $Writer.create();
-            if (_depth === $undefined)
-                _depth = 0;
-            if (_depth > $util.recursionLimit)
-                throw $Error("max depth exceeded");
-            if (message.serverId != null && $Object.hasOwnProperty.call(message, "serverId") && message.serverId !== "")
-                writer.uint32(/* id 1, wireType 2 =*/10).string(message.serverId);
-            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-                for (let i = 0; i < message.$unknowns.length; ++i)
-                    writer.raw(message.$unknowns[i]);
-            return writer;
-        };
-        ServerId.decode = function (reader, length, _end, _depth, _target) {
-            if (!(reader instanceof $Reader))
-                reader = $Reader.create(reader);
-            if (_depth === $undefined)
-                _depth = 0;
-            if (_depth > $Reader.recursionLimit)
-                throw $Error("max depth exceeded");
-            let end, message, value;
-            if (length === $undefined)
-                end = reader.len;
-            else {
-                end = reader.pos + length;
-                if (end > reader.len)
-                    throw $RangeError("index out of range");
-                length = reader.len;
-                reader.len = end;
-            }
-            message = _target || new $root.millrace.ServerId();
-            while (reader.pos < end) {
-                let start = reader.pos;
-                let tag = reader.tag();
-                if (tag === _end) {
-                    _end = $undefined;
-                    break;
-                }
-                let wireType = tag & 7;
-                switch (tag >>>= 3) {
-                case 1: {
-                        if (wireType !== 2)
-                            break;
-                        if ((value = reader.stringVerify()).length)
-                            message.serverId = value;
-                        else
-                            delete message.serverId;
-                        continue;
-                    }
-                }
-                reader.skipType(wireType, _depth, tag);
-                if (!reader.discardUnknown) {
-                    $util.makeProp(message, "$unknowns", false);
-                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-                }
-            }
-            if (length !== $undefined) {
-                if (reader.pos !== end)
-                    throw $RangeError("index out of range");
-                reader.len = length;
-            }
-            if (_end !== $undefined)
-                throw $Error("missing end group");
-            return message;
-        };
-        return ServerId;
     })();
     millrace.Document = (function() {
         const Document = function (properties) {

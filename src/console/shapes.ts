@@ -137,8 +137,8 @@ export interface ReplicaRow {
 export interface StreamRow extends Ranked {
   readonly account: string;
   readonly name: string;
-  /** Tells streams of the same name apart. Missing in the rows of version 0.10. */
-  readonly created?: string;
+  /** Tells streams of the same name apart. */
+  readonly created: string;
   readonly storage: string;
   readonly leader: string | undefined;
   readonly replicas: readonly ReplicaRow[];
@@ -162,9 +162,9 @@ export interface ConsumerRow extends Ranked {
   readonly account: string;
   readonly stream: string;
   readonly name: string;
-  /** When the stream and the consumer were created. Missing in the rows of version 0.10. */
-  readonly created?: string;
-  readonly consumerCreated?: string;
+  /** When the stream and the consumer were created. */
+  readonly created: string;
+  readonly consumerCreated: string;
   readonly isPaused: boolean;
   readonly isPush: boolean;
   readonly pending: number;

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../base/brand.ts';
 import type { ClusterNode } from '../cluster/index.ts';
-import { APPLY_LEVEL } from '../stream/index.ts';
+import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../stream/index.ts';
 
 type Cluster = Pick<ClusterNode, 'nodes' | 'onNodesChange' | 'catalogueIsCurrent'>;
 
@@ -28,15 +28,9 @@ export class OlderNodes {
     this.#review();
   }
 
-  /** True once all nodes were seen with this release. */
-  get areGone(): boolean {
-    return this.#upgraded.size > 0;
-  }
-
-  /** `members`: those of a stream, which may include a node that the cluster has removed. */
-  mayExist(members: readonly NodeId[]): boolean {
+  get level(): number {
     this.#review();
-    return this.#upgraded.size === 0 || members.some((node) => !this.#upgraded.has(node));
+    return this.#upgraded.size > 0 ? APPLY_LEVEL : OLDEST_PEER_LEVEL;
   }
 
   /**

@@ -36,11 +36,9 @@ export class RouteWatch {
   #stopped = false;
 
   /** `cluster` must not have been started yet. */
-  constructor(cluster: Cluster, { runtime, serverId }: { readonly runtime: Runtime; readonly serverId: string }) {
+  constructor(cluster: Cluster, runtime: Runtime) {
     this.#cluster = cluster;
     this.#runtime = runtime;
-    // Only nodes of 0.10 make this call.
-    cluster.calls.serve('serverId', () => ({ serverId }));
     cluster.calls.serve('reachedNodes', () => ({ nodes: [...this.#routes.keys()] }));
     cluster.onNodesChange(() => {
       this.#review();

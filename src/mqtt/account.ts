@@ -44,7 +44,7 @@ export class MqttAccount implements SessionStores {
     this.retained = new RetainedMessages(context, this.streams);
     this.held = new HeldMessages(this.streams);
     this.dispatch = new Dispatch(context, { link: this.link, retained: this.retained, linkOf: environment.linkOf });
-    this.captures = new Captures(context, this.held, this.dispatch);
+    this.captures = new Captures(this.held, this.dispatch);
     this.releases = new Releases(context, this);
     this.directory = new Directory(context, this.streams);
     this.shares = new Shares(context, this);

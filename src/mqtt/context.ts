@@ -12,8 +12,6 @@ export interface Site {
   /** Empty if this cluster holds the account's streams. Undefined: no leaf link can lead to another site. */
   nameIn(account: string): string | undefined;
   hasServer(name: string): boolean;
-  /** True if a node of this cluster ran the previous release when it was last seen. */
-  hasOlderNode(): boolean;
   /** Resolves when the other nodes route messages to this node's subscriptions, or have not said so in time. */
   subscriptionsKnown(account: string): Promise<unknown>;
 }

@@ -4,14 +4,7 @@
  * two copies share it. An edit that needs another position gets another name.
  */
 import { shortHash } from '../base/text/short-hash.ts';
-import {
-  indexName,
-  LEVEL_OF,
-  originOf,
-  streamNameOf,
-  type StreamInstance,
-  type StreamSource,
-} from '../stream/index.ts';
+import { indexName, originOf, streamNameOf, type StreamInstance, type StreamSource } from '../stream/index.ts';
 import { isLocal } from './consumer-request.ts';
 import type { Downstream } from './origin.ts';
 
@@ -92,7 +85,7 @@ export class ConsumerNames {
   #owners(source: StreamSource): readonly string[] {
     const { stream, account, domain } = this.#downstream;
     const names = [stream, account, ...(domain === '' ? [] : [domain])].join(' ');
-    const isPlain = isLocal(source, this.#downstream) || this.#stream.applyLevel < LEVEL_OF.sourceHistories;
+    const isPlain = isLocal(source, this.#downstream);
     return [shortHash(names), ...(isPlain ? [] : [shortHash(`${names} ${this.#stream.copyId}`)])];
   }
 }

@@ -4,7 +4,7 @@
  */
 import { ignoreLostLeadership } from '../base/errors.ts';
 import type { Runtime, Timer } from '../base/runtime.ts';
-import { LEVEL_OF, type StreamInstance } from '../stream/index.ts';
+import type { StreamInstance } from '../stream/index.ts';
 import { CHECKPOINT_INTERVAL_MS } from './time-limits.ts';
 
 export class SourceCheckpoints {
@@ -55,7 +55,7 @@ export class SourceCheckpoints {
   #propose(): void {
     const mark = [this.#seq, this.#timeUs] as const;
     this.#seq = 0;
-    if (mark[0] === 0 || this.#stream.applyLevel < LEVEL_OF.sourceHistories) return;
+    if (mark[0] === 0) return;
     const operation = { op: 'markSource', index: this.#index, identity: this.#identity, mark } as const;
     this.#stream.execute(operation).catch(ignoreLostLeadership);
   }

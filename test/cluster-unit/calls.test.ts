@@ -21,21 +21,21 @@ test('a peer answers the calls that it serves, and refuses the others', async ()
       },
     });
   const [caller, server] = [node(n1), node(n2)];
-  await assert.rejects(caller.call(n2, 'serverId', {}, 100), { safeToRetry: true, message: /does not serve/ });
-  server.serve('serverId', (_question, from) => ({ serverId: `for ${from}` }));
-  assert.deepEqual(await caller.call(n2, 'serverId', {}, 100), { serverId: 'for n1' });
+  await assert.rejects(caller.call(n2, 'reachedNodes', {}, 100), { safeToRetry: true, message: /does not serve/ });
+  server.serve('reachedNodes', (_question, from) => ({ nodes: [from] }));
+  assert.deepEqual(await caller.call(n2, 'reachedNodes', {}, 100), { nodes: [n1] });
 });
 
 test('a restarted node gets no reply to a call of its former process', async () => {
   const server = new Calls(n2, new ManualRuntime(), { codec, send: (_to, _kind, body) => caller.replied(n2, body) });
   const start = (): Calls =>
     new Calls(n1, new ManualRuntime(), { codec, send: (_to, _kind, body) => server.received(n1, body) });
-  const open: ((answer: { serverId: string }) => void)[] = [];
-  server.serve('serverId', () => new Promise((resolve) => open.push(resolve)));
-  void start().call(n2, 'serverId', {}, 100);
+  const open: ((answer: { nodes: NodeId[] }) => void)[] = [];
+  server.serve('reachedNodes', () => new Promise((resolve) => open.push(resolve)));
+  void start().call(n2, 'reachedNodes', {}, 100);
   server.closed(n1);
   const caller = start();
-  const answer = caller.call(n2, 'serverId', {}, 100);
-  for (const serverId of ['former', 'present']) open.shift()!({ serverId });
-  assert.deepEqual(await answer, { serverId: 'present' });
+  const answer = caller.call(n2, 'reachedNodes', {}, 100);
+  for (const nodes of [[n1], [n1, n2]]) open.shift()!({ nodes });
+  assert.deepEqual(await answer, { nodes: [n1, n2] });
 });

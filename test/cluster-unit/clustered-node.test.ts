@@ -310,7 +310,7 @@ test('a request to another node is answered, refused or times out, or fails when
     await cluster.start(1);
     await cluster.start(2, {
       prepare: (node) => {
-        node.calls.serve('serverId', (_question, from) => ({ serverId: `asked by ${from}` }));
+        node.calls.serve('consoleView', (_question, from) => ({ json: Buffer.from(from) }));
         node.calls.serve('reachedNodes', () => new Promise(() => undefined));
         node.calls.serve('leaderLoad', () => Promise.reject(new UnavailableError('notLeader', 'ask n3')));
         node.calls.serve('leafAccounts', () => Promise.reject(new Error('disk')));
@@ -319,7 +319,7 @@ test('a request to another node is answered, refused or times out, or fails when
     const { cluster: first } = cluster.node('n1');
     await cluster.until('they are linked', () => upNodes(cluster.node('n1')).length === 2);
     const ask = (call: CallName, timeoutMs = 5000): Promise<unknown> => first.calls.call(n2, call, {}, timeoutMs);
-    assert.deepEqual(await ask('serverId'), { serverId: 'asked by n1' });
+    assert.deepEqual(await ask('consoleView'), { json: Buffer.from('n1') });
     await assert.rejects(ask('usage'), { name: 'UnavailableError', safeToRetry: true });
     await assert.rejects(ask('leaderLoad'), { message: 'ask n3', safeToRetry: true });
     await assert.rejects(ask('leafAccounts'), { message: 'disk', safeToRetry: false });

@@ -30,7 +30,7 @@ function by(marks: AckMarks, changes: Partial<AckTokens> = {}): AckTokens {
 
 function at(marks: AckMarks, changes: Partial<AckFacts> = {}): AckFacts {
   const delivery = { isReached: true, isOpen: true, mayLackMarks: false };
-  return { marks, messageUs: STORED_US, earlierUs: 0, ...delivery, atBest: 'proves', ...changes };
+  return { marks, messageUs: STORED_US, earlierUs: 0, ...delivery, mayBeOfEarlierLife: false, ...changes };
 }
 
 const HAND_MADE = by(FIRST, { timeUs: 0 });
@@ -84,8 +84,12 @@ const TABLE: readonly (readonly [what: string, ack: AckTokens, facts: AckFacts, 
 
   ["the ack of a mirror's delivery by version 0.10", by(FIRST), at(MIRROR, OLD_DELIVERY), 'counts'],
   ["another mirror's ack for such a delivery", by(OTHER_MIRROR), at(MIRROR, OLD_DELIVERY), 'foreign'],
-  ['an ack that a life without a number rules out', by(FIRST), at(FIRST, { atBest: 'stale' }), 'stale'],
-  ['one that it takes for no proof', by(FIRST), at(FIRST, { ...UNRECORDED, atBest: 'counts' }), 'stale'],
+  [
+    'an unrecorded delivery that an earlier life without a number may have made',
+    by(FIRST),
+    at(FIRST, { ...UNRECORDED, mayBeOfEarlierLife: true }),
+    'stale',
+  ],
 ];
 
 for (const [what, ack, facts, verdict] of TABLE) {

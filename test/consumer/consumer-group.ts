@@ -45,7 +45,7 @@ export interface Replica {
 }
 
 export interface ConsumerGroupOptions {
-  readonly mayHaveOlderNode?: () => boolean;
+  readonly clusterLevel?: () => number;
   readonly replicas?: number;
   readonly seed?: number;
   readonly stream?: Partial<StreamConfig>;
@@ -212,7 +212,7 @@ export class ConsumerGroup {
   #newReplica(handle: GroupHandle, at: number): ReturnType<typeof createStream> {
     const { outlet = new FakeOutlet(), runtime = new SimulatedRuntime(this.time, this.#random.fork()) } =
       this.replicas[at] ?? {};
-    const { deadLetters } = this.#options;
+    const { deadLetters, clusterLevel } = this.#options;
     const tap = new GroupTap(handle);
     let host!: ConsumerHost;
     let consumers!: ConsumerSet;
@@ -221,7 +221,7 @@ export class ConsumerGroup {
       config: plainStreamConfig(this.#options.stream),
       revision: 1,
       createdUs: 0 as TimestampUs,
-      mayHaveOlderNode: () => this.#options.mayHaveOlderNode?.() === true,
+      ...(clusterLevel && { clusterLevel }),
       group: handle,
       runtime,
       logger: silentLogger,

@@ -160,6 +160,13 @@ for (const lost of [undefined, 'globals']) {
   });
 }
 
+test('a salvaged consumer has a number, so it ignores the acks of the one that it had replaced', async () => {
+  const { salvaged, replies } = await salvagedLife();
+  salvaged.ack(replies[0]!.replaceAll(/\.0+(?=\d)/g, '.'));
+  await salvaged.run(200);
+  assert.equal(salvaged.info().numAckPending, MESSAGES);
+});
+
 test('the acks for a consumer that a salvage has lost do not count for its successor', async () => {
   const { salvaged, replies } = await salvagedLife('consumer');
   await salvaged.create(consumerConfig({}));
@@ -245,8 +252,8 @@ test('only messages that an earlier life with acks can have delivered are marked
 });
 
 test("a mirror accepts plain acks for its deliveries from before the upgrade, and its origin's for no later ones", async () => {
-  let isOlder = true;
-  const group = await groupWith({}, MESSAGES, { replicas: 3, mayHaveOlderNode: () => isOlder });
+  let level: number = LEVEL_OF.markedAcks - 1;
+  const group = await groupWith({}, MESSAGES, { replicas: 3, clusterLevel: () => level });
   for (const { host } of group.replicas) Object.defineProperty(host, 'beganAsMirror', { value: true });
   await group.failOver({ lose: false });
   const take = async (): Promise<string> => {
@@ -256,7 +263,7 @@ test("a mirror accepts plain acks for its deliveries from before the upgrade, an
     return reply.replaceAll(/\.0+(?=\d)/g, '.');
   };
   const before = await take();
-  isOlder = false;
+  level = LEVEL_OF.markedAcks;
   const after = await take();
   await group.failOver({ lose: false });
   for (const { host } of group.replicas) assert.ok(host.applyLevel >= LEVEL_OF.markedAcks);

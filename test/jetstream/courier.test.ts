@@ -14,10 +14,6 @@ const stamp = (term: number, consumerId: number, consumerSeq: number) => ({
   consumerId,
   consumerSeq,
 });
-const deliveryOf = (consumer: string, start = '$JS.ACK.S') => {
-  const replyBuffer = Buffer.from(`${start}.${consumer}.1.1.1.0.0`);
-  return { replyBuffer, replyStart: 0, replyEnd: replyBuffer.length };
-};
 const marksOf = (answers: readonly CourierReport[]): number[] => answers.map(({ mark }) => mark);
 
 /** The deliveries below the consumer's mark that the courier rules out. */
@@ -28,7 +24,7 @@ function missingOf(courier: Courier, consumerId: number): number[] {
 
 test('a courier names the highest delivery of each consumer, and then admits no earlier term', () => {
   const courier = new Courier(NOTHING_DELETED);
-  for (const consumerSeq of [4, 6, 5]) courier.passed(stamp(1, 1, consumerSeq), deliveryOf('C'));
+  for (const consumerSeq of [4, 6, 5]) courier.passed(stamp(1, 1, consumerSeq));
   assert.equal(courier.isCurrent(stamp(1, 1, 7), SENDER), true);
   assert.deepEqual(marksOf(courier.report(GROUP, 2, [1, 2])), [6, 0]);
   assert.deepEqual(
@@ -40,8 +36,8 @@ test('a courier names the highest delivery of each consumer, and then admits no 
 
 test('a courier that has forgotten a consumer vouches for nothing until its next message', () => {
   const courier = new Courier(NOTHING_DELETED);
-  for (let id = 1; id <= 100_001; id++) courier.passed(stamp(1, id, 3), deliveryOf('C'));
-  courier.passed(stamp(1, 2, 4), deliveryOf('C'));
+  for (let id = 1; id <= 100_001; id++) courier.passed(stamp(1, id, 3));
+  courier.passed(stamp(1, 2, 4));
   assert.deepEqual(marksOf(courier.report(GROUP, 1, [1, 2, 100_001, 100_002])), [Infinity, 4, 3, 0]);
   assert.deepEqual(missingOf(courier, 2), []);
 });
@@ -55,23 +51,8 @@ test('a courier still knows the deliveries that it has missed before a change of
     [2, 7],
     [2, 9],
   ] as const)
-    courier.passed(stamp(term, 1, consumerSeq), deliveryOf('C'));
+    courier.passed(stamp(term, 1, consumerSeq));
   assert.deepEqual(missingOf(courier, 1), [3, 4, 5]);
-  courier.passed(stamp(3, 1, 5), deliveryOf('C'));
+  courier.passed(stamp(3, 1, 5));
   assert.deepEqual(missingOf(courier, 1), [3, 4]);
-});
-
-test('a courier knows the latest delivery of the newest consumer of a name, until that is deleted', () => {
-  const courier = new Courier(NOTHING_DELETED);
-  const lastOf = (name: string): (number | undefined)[] => {
-    const last = courier.lastPassed(GROUP, name);
-    return [last?.consumerId, last?.consumerSeq];
-  };
-  courier.passed(stamp(1, 1, 9), deliveryOf('C'));
-  courier.passed(stamp(1, 2, 5), deliveryOf('Zürich', '$JS.ACK._.hash.S'));
-  courier.passed(stamp(1, 3, 4), deliveryOf('C'));
-  courier.forgetConsumers(GROUP, [1]);
-  assert.deepEqual([...lastOf('C'), ...lastOf('Zürich')], [3, 4, 2, 5]);
-  courier.forgetConsumers(GROUP, [3]);
-  assert.equal(courier.lastPassed(GROUP, 'C'), undefined);
 });

@@ -1,13 +1,11 @@
 /** Tests that a user's stream gets a message of QoS 2 exactly once, and before PUBREC. */
 import assert from 'node:assert/strict';
-import { ClusteredNode } from '../../src/cluster/clustered-node.ts';
 import { REASON } from '../../src/mqtt/core/index.ts';
-import { Captures } from '../../src/mqtt/publish/captures.ts';
+import { Dispatch } from '../../src/mqtt/publish/dispatch.ts';
 import { Owners } from '../../src/mqtt/sessions/owners.ts';
 import { Sessions } from '../../src/mqtt/sessions/sessions.ts';
 import { HeldMessages } from '../../src/mqtt/store/held-messages.ts';
 import { API_CODE, StoreError } from '../../src/mqtt/store/store-error.ts';
-import { APPLY_LEVEL } from '../../src/stream/index.ts';
 import { api, storedPayloads, streamInfo } from '../sim/clients/jetstream.ts';
 import { faulty, sound, withAllFaulty, withFaulty } from '../sim/faulty.ts';
 import { createStream, restart, scenario } from '../sim/scenario.ts';
@@ -148,10 +146,12 @@ scenario('a write that arrives after the release of its resent copy reaches no s
   await expectOnce(['once']);
 });
 
+const HOLDS_WITHOUT_VERDICT = faulty(Dispatch, { isCaptured: () => false });
+
 for (const next of ['PUBREL', 'PUBLISH'] as const) {
   scenario(`a message that was held without a verdict, as by 0.10, is stored at its ${next}`, ONE, async (stage) => {
     const expectOnce = await prepare(stage);
-    await withFaulty(faulty(Captures, { isDueBeforePubrec: () => false }), async () => {
+    await withFaulty(HOLDS_WITHOUT_VERDICT, async () => {
       const before = await connect(stage, 'device', LASTING);
       before.send('t', 'once', FIRST);
       await before.next('pubrec');
@@ -165,49 +165,28 @@ for (const next of ['PUBREL', 'PUBLISH'] as const) {
   });
 }
 
-scenario('beside a node of 0.10, which ignores verdicts, a stream gets its message at PUBREL', THREE, async (stage) => {
+scenario('a message that is stored at its PUBREL is not overtaken after a reconnect', ONE, async (stage) => {
   const expectOnce = await prepare(stage);
-  const nodes = sound(ClusteredNode, 'nodes');
-  const olderNode = faulty(ClusteredNode, {
-    nodes() {
-      return nodes.call(this).map((node, at) => (at === 2 ? { ...node, applyLevel: APPLY_LEVEL - 1 } : node));
-    },
+  const earlier = Array.from({ length: 40 }, (_, at) => at + 1);
+  const last = earlier.length + 1;
+  let device = await connect(stage, 'device', LASTING);
+  const publish = (messageId: number): void => void device.send('t', `${messageId}`, { qos: 2, messageId });
+  await withFaulty(HOLDS_WITHOUT_VERDICT, async () => {
+    earlier.forEach(publish);
+    await stage.world.sleep(200);
   });
-  const device = await connect(stage, 'device', LASTING);
-  await withFaulty(olderNode, async () => {
-    device.send('t', 'once', FIRST);
-    await device.next('pubrec');
-  });
-  assert.deepEqual(await storedPayloads(stage.operator.admin, 'S'), []);
-  await release(device);
-  await expectOnce(['once']);
+  device = await connect(stage, 'device', LASTING);
+  await stage.world.sleep(200);
+  for (const messageId of earlier) device.wire.send({ cmd: 'pubrel', messageId });
+  publish(last);
+  await stage.world.sleep(500);
+  device.wire.send({ cmd: 'pubrel', messageId: last });
+  await stage.world.sleep(200);
+  // With none of them open, a message is stored before its PUBREC again.
+  publish(last + 1);
+  await stage.world.sleep(200);
+  await expectOnce([...earlier, last].map(String), [...earlier, last, last + 1].map(String));
 });
-
-for (const how of ['on its connection', 'after a reconnect'] as const) {
-  scenario(`a message that is stored at its PUBREL is not overtaken ${how}`, ONE, async (stage) => {
-    const expectOnce = await prepare(stage);
-    const earlier = Array.from({ length: 40 }, (_, at) => at + 1);
-    const last = earlier.length + 1;
-    let device = await connect(stage, 'device', LASTING);
-    const publish = (messageId: number): void => void device.send('t', `${messageId}`, { qos: 2, messageId });
-    await withFaulty(faulty(Captures, { isDueBeforePubrec: () => false }), async () => {
-      earlier.forEach(publish);
-      await stage.world.sleep(200);
-    });
-    if (how === 'after a reconnect') device = await connect(stage, 'device', LASTING);
-    else publish(last);
-    await stage.world.sleep(200);
-    for (const messageId of earlier) device.wire.send({ cmd: 'pubrel', messageId });
-    if (how === 'after a reconnect') publish(last);
-    await stage.world.sleep(500);
-    device.wire.send({ cmd: 'pubrel', messageId: last });
-    await stage.world.sleep(200);
-    // With none of them open, a message is stored before its PUBREC again.
-    publish(last + 1);
-    await stage.world.sleep(200);
-    await expectOnce([...earlier, last].map(String), [...earlier, last, last + 1].map(String));
-  });
-}
 
 scenario('a verdict that has outlived its message is removed after a crash', ONE, async (stage) => {
   await prepare(stage);

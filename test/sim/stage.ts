@@ -36,8 +36,6 @@ export class Stage {
   readonly firstSeq: number;
   /** In a gentle run: replaces the settings of each stream of `addStream`. */
   readonly shape: StreamShape | undefined;
-  /** True if the nodes act as if one of them ran the previous release, for a part of the run. */
-  hasOlderNode = false;
   #deadlineMs: number | undefined;
   #clients = 0;
 

@@ -157,24 +157,24 @@ async function rulesOfNext({ publish, group }: Fixture): Promise<number> {
   return entryRules([...group.entries.values()].at(-1)!.body);
 }
 
-test('a leader writes the level of the oldest peer while a node may need that, and never again afterwards', async () => {
+test('a leader writes the level of its cluster, and never a lower one than its log has', async () => {
   for (const flag of [0, IDS_OUTLAST_PAUSE]) {
-    let isOlder = true;
-    const fixture = await openFixture({}, { mayHaveOlderNode: () => isOlder, idsOutlastPauses: flag !== 0 });
+    let level = OLDEST_PEER_LEVEL;
+    const fixture = await openFixture({}, { clusterLevel: () => level, idsOutlastPauses: flag !== 0 });
     assert.equal(await rulesOfNext(fixture), OLDEST_PEER_LEVEL | flag);
-    isOlder = false;
-    assert.equal(fixture.host.applyLevel, APPLY_LEVEL);
-    isOlder = true;
+    level = APPLY_LEVEL;
+    assert.equal(await rulesOfNext(fixture), APPLY_LEVEL | flag);
+    level = OLDEST_PEER_LEVEL;
     assert.equal(await rulesOfNext(fixture), APPLY_LEVEL | flag);
   }
 });
 
-test('a stream that has reached the newest level keeps it after a restart, although a node is not seen', async () => {
+test('a stream that has reached the newest level keeps it after a restart, although the catalogue has lost it', async () => {
   const live = await openFixture();
   await live.publish('a');
   const pages = new Map<string, Buffer>();
   await checkpoint(live.machine, pages);
-  const restarted = await openFixture({}, { mayHaveOlderNode: () => true });
+  const restarted = await openFixture({}, { clusterLevel: () => OLDEST_PEER_LEVEL });
   await restarted.group.continueLog(live.group);
   await restarted.machine.restore({ appliedIndex: live.group.status.lastApplied, pages: sortedPages(pages) });
   assert.equal(await rulesOfNext(restarted), APPLY_LEVEL);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
+import { LEVEL_OF } from '../../src/stream/apply-level.ts';
 import { SequencedBatchWriter, type StreamConfig } from '../../src/stream/index.ts';
 import { markSourced } from '../../src/stream/messages/message-format.ts';
 import { plainSource } from '../harness/stream-config.ts';
@@ -83,7 +83,10 @@ test('the chunks of an atomic batch count for its description', async () => {
 test('streams that are no object stores, and entries of the previous release, take any description', async () => {
   assert.equal(await send(await openStore({ name: 'LIST' }), description({})), undefined);
   assert.equal(await send(await openStore({ retention: 'workqueue' }), description({})), undefined);
-  assert.equal(await send(await openStore({}, { stampedRules: OLDEST_PEER_LEVEL }), description({})), undefined);
+  assert.equal(
+    await send(await openStore({}, { stampedRules: LEVEL_OF.objectsNeedChunks - 1 }), description({})),
+    undefined,
+  );
 });
 
 test('a mirror, a restore and a source copy a description without its chunks', async () => {

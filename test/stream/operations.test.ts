@@ -5,7 +5,7 @@ import { INSUFFICIENT_RESOURCES } from '../../src/base/api/api-errors.ts';
 import { setImmediate as immediate } from 'node:timers/promises';
 import { UnavailableError } from '../../src/base/errors.ts';
 import type { Seq, TimestampUs } from '../../src/base/brand.ts';
-import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
+import { APPLY_LEVEL, LEVEL_OF } from '../../src/stream/apply-level.ts';
 import type { OperationResult, PurgeProgress, StreamOperation } from '../../src/stream/index.ts';
 import {
   baseConfig,
@@ -140,7 +140,7 @@ test('once a purge has begun, no expected sequence refers to its messages', asyn
 });
 
 test('under the rules of the previous release, a message counts until the purge has reached it', async () => {
-  const { publish } = await duringPurge('old.*', OLDEST_PEER_LEVEL);
+  const { publish } = await duringPurge('old.*', LEVEL_OF.purgeCountsAtOnce - 1);
   assert.deepEqual(await publish('new', { 'Nats-Msg-Id': '4' }), { stream: 'S', seq: 4, duplicate: true });
   assert.deepEqual(await publish('old.4', expecting(4)), { stream: 'S', seq: 6 });
 });

@@ -45,6 +45,7 @@ export function checkedRanges(ranges: unknown): readonly IndexRange[] {
 /** The records in a notice are verified later, by the part of the host that stores them. */
 export function isSound(notice: NodeFrame): boolean {
   if (notice.kind === 'beat') return notice.incarnation > 0;
+  if (notice.kind === 'recordWanted') return true;
   if (notice.kind !== 'chunk') return !('index' in notice) || notice.index > 0;
   return notice.items.every((item) => item.kind !== 'entry' || recordBytesAt(item.record, 0) === item.record.length);
 }

@@ -1,7 +1,6 @@
 /** Looks up in a consumer's ledger and stream what decides about an ack (ack-verdict.ts). */
 import type { Seq } from '../../base/brand.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
-import { bestVerdict } from '../former/unnumbered-lives.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { AckMarks } from './ack-marks.ts';
 import type { AckTokens } from './ack-subject.ts';
@@ -11,8 +10,6 @@ import { type AckFacts, FIRST_PLAUSIBLE_US } from './ack-verdict.ts';
 export class LedgerFacts implements AckFacts {
   readonly marks: AckMarks;
   messageUs = 0;
-  /** The consumer sequence of the last delivery that an earlier leader has recorded. */
-  inheritedSeq = 0;
   readonly #ledger: Ledger;
   readonly #stream: CoreEnvironment['stream'];
   #ack!: AckTokens;
@@ -60,9 +57,11 @@ export class LedgerFacts implements AckFacts {
     return life === undefined || this.isOpen || this.isSettled;
   }
 
-  get atBest(): AckFacts['atBest'] {
-    const { state } = this.#ledger;
-    return state.life === undefined ? bestVerdict(this.#ack, state, this.#stream, this.inheritedSeq) : 'proves';
+  get mayBeOfEarlierLife(): boolean {
+    const { life, earlierLivesThrough } = this.#ledger.state;
+    if (life !== undefined) return false;
+    // A mirror that was created again gets the same messages as before, with their sequences and times.
+    return this.#ack.seq <= earlierLivesThrough || this.#stream.config.mirror !== undefined;
   }
 
   /** True if the consumer has already done all that the ack asks for. */

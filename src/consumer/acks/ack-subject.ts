@@ -5,7 +5,6 @@
  */
 import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
 import { ACK_NUMBERS, AckNumbers } from '../../base/delivery/ack-numbers.ts';
-import type { SentAfter } from '../types.ts';
 import { type AckMarks, MAX_ZEROS, NO_MARKS } from './ack-marks.ts';
 
 const NUMBERS_MAX_BYTES = ACK_NUMBERS * 20;
@@ -113,8 +112,6 @@ export interface AckTokens {
   copyZeros: number;
   /** True if a consumer in another domain or account may have written these numbers. */
   isAmbiguous?: boolean;
-  /** Only for a life without a number: see ../former/unnumbered-lives.ts. */
-  sentAfter?: SentAfter | undefined;
 }
 
 const numbers = new AckNumbers();

@@ -39,8 +39,11 @@ export interface AckFacts {
   readonly isOpen: boolean;
   /** True if the delivery may have had no marks: version 0.10 has made it, or the original of a restored consumer. */
   readonly mayLackMarks: boolean;
-  /** The best verdict that the consumer's life allows. `proves` unless it has no number (../former/unnumbered-lives.ts). */
-  readonly atBest: Exclude<AckVerdict, 'foreign'>;
+  /**
+   * True if the subject would be the same in an earlier life of the consumer. That takes a life from before apply level 9,
+   * which has no number.
+   */
+  readonly mayBeOfEarlierLife: boolean;
 }
 
 export function judgeAck(ack: AckTokens, facts: AckFacts): AckVerdict {
@@ -61,9 +64,8 @@ export function judgeAck(ack: AckTokens, facts: AckFacts): AckVerdict {
   }
   // Other servers don't mark their copies. Where one may have the stream's name, all numbers must match too.
   if (ack.isAmbiguous === true && !(hasSameTime && facts.isOpen)) return 'stale';
-  if (facts.atBest === 'stale') return 'stale';
   if (facts.isReached) return 'counts';
-  return hasSameTime && facts.atBest === 'proves' ? 'proves' : 'stale';
+  return hasSameTime && !facts.mayBeOfEarlierLife ? 'proves' : 'stale';
 }
 
 /** True if the stream's own times are so early that an ack's can be compared with them. */

@@ -6,21 +6,15 @@
  * | payload`. All numbers are big-endian. `length` counts the whole message, the others the bytes of their part.
  *
  * A message without a subject is a note about the next one, with the payload `u8 flags | f64 term`, and perhaps
- * `f64 seq | f64 consumerSeq | f64 timeUs`. One with an empty payload gives the `AckOrigin` of all messages up to the
- * next of its kind, in place of headers: `u8 flags | f64 group | f64 term | f64 consumerId | f64 consumerSeq`, or nothing if
- * they have none.
+ * `f64 seq | f64 consumerSeq | f64 timeUs`. Version 0.11 may also send one with an empty payload, which is no note.
  */
 import { copyBytes, enlarged, unpooledCopy } from '../../base/bytes/byte-writing.ts';
-import type { ReceivedPosition, SentAfter } from '../../consumer/index.ts';
+import type { ReceivedPosition } from '../../consumer/index.ts';
 import type { Publisher } from '../../router/index.ts';
 
 const PREFIX_BYTES = 14;
 const NOTE_BYTES = 9;
 const RECEIVED_BYTES = 24;
-const ORIGIN_BYTES = 33;
-/** The flags of an origin. */
-const DELAYED = 1;
-const REPEAT = 2;
 /** The flags of a note. */
 const KEPT = 1;
 const REPLACES = 2;
@@ -101,14 +95,6 @@ export interface MessageNote {
   readonly sender?: AckSender | undefined;
 }
 
-/** The stream, its term and the consumer's latest delivery, as a node knew them when it got an ack from its client. */
-export interface AckOrigin extends SentAfter {
-  readonly group: number;
-  readonly term: number;
-  /** True if the ack has since waited for a leader, or is sent again. */
-  readonly isDelayed: boolean;
-}
-
 /** A message for a stream's consumer, on its way to the stream's leader. */
 export interface ConsumerMessage {
   readonly account: string;
@@ -118,22 +104,17 @@ export interface ConsumerMessage {
   /** True if a former leader forwarded the message. Only the leader of a later term may get it from here. */
   readonly relayed: boolean;
   readonly note?: MessageNote | undefined;
-  /** Undefined unless a node of version 0.10 may be in the cluster (./ack-origins.ts). */
-  readonly origin?: AckOrigin | undefined;
 }
 
 export class ConsumerFrameWriter {
   #buffer: Buffer = Buffer.alloc(0);
   #bytes = 0;
-  /** The origin of the last message. */
-  #origin: AckOrigin | undefined;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  add(account: Buffer, parts: ForwardedParts, note?: MessageNote, origin?: AckOrigin): void {
-    if (!isSameOrigin(origin, this.#origin)) this.#addOrigin(origin);
+  add(account: Buffer, parts: ForwardedParts, note?: MessageNote): void {
     if (note !== undefined) this.#addNote(note);
     const { buffer, subjectStart, subjectEnd, replyStart, replyEnd, headersStart, headersEnd } = parts;
     const { payloadStart, payloadEnd } = parts;
@@ -171,29 +152,11 @@ export class ConsumerFrameWriter {
     }
   }
 
-  #addOrigin(origin: AckOrigin | undefined): void {
-    const originBytes = origin === undefined ? 0 : ORIGIN_BYTES;
-    this.#reserve(PREFIX_BYTES + originBytes);
-    const buffer = this.#buffer;
-    const at = this.#bytes + PREFIX_BYTES;
-    buffer.fill(0, buffer.writeUInt32BE(PREFIX_BYTES + originBytes, this.#bytes), at);
-    buffer.writeUInt32BE(originBytes, at - 4);
-    this.#bytes = at + originBytes;
-    this.#origin = origin && { ...origin };
-    if (origin === undefined) return;
-    buffer[at] = (origin.isDelayed ? DELAYED : 0) | (origin.isRepeat === true ? REPEAT : 0);
-    buffer.writeDoubleBE(origin.group, at + 1);
-    buffer.writeDoubleBE(origin.term, at + 9);
-    buffer.writeDoubleBE(origin.consumerId, at + 17);
-    buffer.writeDoubleBE(origin.consumerSeq, at + 25);
-  }
-
   /** Returns the frame, and starts an empty one. */
   take(): Buffer {
     const frame = unpooledCopy(this.#buffer, 0, this.#bytes);
     if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = Buffer.alloc(0);
     this.#bytes = 0;
-    this.#origin = undefined;
     return frame;
   }
 
@@ -216,7 +179,6 @@ export function* messagesOf(frame: Buffer, relayed: boolean): Generator<Consumer
     publisher: undefined,
     relayed,
     note: undefined as MessageNote | undefined,
-    origin: undefined as AckOrigin | undefined,
   };
   for (let at = 0; at + PREFIX_BYTES <= frame.length; at = parts.payloadEnd) {
     const accountStart = at + PREFIX_BYTES;
@@ -227,8 +189,7 @@ export function* messagesOf(frame: Buffer, relayed: boolean): Generator<Consumer
     parts.payloadEnd = at + frame.readUInt32BE(at);
     if (parts.payloadEnd > frame.length || parts.payloadStart > parts.payloadEnd) return;
     if (parts.subjectEnd === parts.subjectStart) {
-      if (parts.payloadEnd === parts.payloadStart) message.origin = originIn(parts);
-      else message.note = noteIn(parts);
+      message.note = noteIn(parts);
       continue;
     }
     message.account = frame.toString('utf8', accountStart, parts.subjectStart);
@@ -256,30 +217,6 @@ function noteIn({ buffer, payloadStart, payloadEnd }: ForwardedParts): MessageNo
             lacksNone: (flags & LACKS_NONE) !== 0,
           },
   };
-}
-
-function originIn({ buffer, headersStart: at, headersEnd }: ForwardedParts): AckOrigin | undefined {
-  if (headersEnd - at < ORIGIN_BYTES) return undefined;
-  return {
-    group: buffer.readDoubleBE(at + 1),
-    term: buffer.readDoubleBE(at + 9),
-    consumerId: buffer.readDoubleBE(at + 17),
-    consumerSeq: buffer.readDoubleBE(at + 25),
-    isDelayed: (buffer[at]! & DELAYED) !== 0,
-    isRepeat: (buffer[at]! & REPEAT) !== 0,
-  };
-}
-
-function isSameOrigin(a: AckOrigin | undefined, b: AckOrigin | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  return (
-    a.consumerSeq === b.consumerSeq &&
-    a.consumerId === b.consumerId &&
-    a.group === b.group &&
-    a.term === b.term &&
-    a.isDelayed === b.isDelayed &&
-    a.isRepeat === b.isRepeat
-  );
 }
 
 function senderIn(flags: number): AckSender | undefined {

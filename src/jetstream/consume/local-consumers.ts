@@ -3,9 +3,8 @@ import type { StreamAssignment } from '../../cluster/index.ts';
 import type { ConsumerSet } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { AckBorders } from './ack-borders.ts';
-import { isDelayed } from './ack-origins.ts';
 import type { ConsumerAddress, ReplyAddress } from './consumer-address.ts';
-import type { AckOrigin, ForwardedParts, MessageNote } from './consumer-frames.ts';
+import type { ForwardedParts, MessageNote } from './consumer-frames.ts';
 
 const NO_PAYLOAD: Buffer = Buffer.alloc(0);
 
@@ -19,7 +18,6 @@ export class LocalConsumers {
     end: 0,
     open: false,
     isAmbiguous: false,
-    sentAfter: undefined as AckOrigin | undefined,
     payload: NO_PAYLOAD,
     payloadStart: 0,
     payloadEnd: 0,
@@ -37,18 +35,12 @@ export class LocalConsumers {
     return this.#consumersOf(group)?.term?.serving === true;
   }
 
-  /** The term in which this node leads the stream, also while it is about to hand over. */
-  termOf(group: GroupId): number | undefined {
-    return this.#consumersOf(group)?.term?.number;
-  }
-
   /** Returns false if there is no such consumer. */
   handle(
     { group, account }: StreamAssignment,
     address: ConsumerAddress,
     parts: ForwardedParts,
     note?: MessageNote,
-    origin?: AckOrigin,
   ): boolean {
     const consumers = this.#consumersOf(group);
     if (consumers === undefined) return false;
@@ -56,10 +48,6 @@ export class LocalConsumers {
     const reply = parts.replyEnd > parts.replyStart ? buffer.toString('latin1', parts.replyStart, parts.replyEnd) : '';
     switch (address.kind) {
       case 'ack': {
-        const sentAfter = origin !== undefined && isDelayed(origin, group, consumers.term?.number) ? origin : undefined;
-        // A stream that was restored, or a mirror that was created again, has the same messages as the deleted one.
-        if (sentAfter !== undefined && sentAfter.group !== group) return false;
-        this.#ack.sentAfter = sentAfter;
         const addressee = this.#borders.addresseeOf(account, address, note?.sender);
         this.#ack.isAmbiguous = addressee === 'either';
         return addressee === 'foreign' || this.#handleAck(consumers, address, parts, reply);

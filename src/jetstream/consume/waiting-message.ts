@@ -29,12 +29,12 @@ export class WaitingMessage extends LeaderTask {
   readonly #message: ConsumerMessage;
   readonly #outcomes: MessageOutcomes;
 
-  /** Copies the message, and marks an ack as delayed. */
+  /** Copies the message. */
   constructor(message: ConsumerMessage, address: ConsumerAddress, outcomes: MessageOutcomes) {
     super();
     const parts = copyParts(message.parts);
     const kind = address.kind === 'ack' ? ackKind(parts.buffer, parts.payloadStart, parts.payloadEnd) : 'next';
-    this.#message = { ...message, parts, origin: message.origin && { ...message.origin, isDelayed: true } };
+    this.#message = { ...message, parts };
     this.#outcomes = outcomes;
     this.bytes = parts.buffer.length + OVERHEAD_BYTES;
     // A pull request may have been served already.

@@ -107,8 +107,6 @@ export class Intake {
   #isBatchClosed = false;
   /** Packet ids between PUBLISH and PUBCOMP on this connection. */
   #heldIds: Set<number> | undefined;
-  /** Packet ids of held messages that go to the users' streams only at PUBREL. Later ones must too, to keep the order. */
-  #lateIds: Set<number> | undefined;
   #holdCount = 0;
   /** Packet ids of the PUBRELs that wait. The first ones are in progress. */
   readonly #releases: number[] = [];
@@ -306,9 +304,8 @@ export class Intake {
     try {
       const heldAs = await this.#session.prepareToHold();
       const held = await this.#account.held.hold(message, { ...holding, heldAs, turn: this.#session.turn });
-      if (!this.#lateIds?.size && this.#account.captures.isDueBeforePubrec(message.subject))
+      if (this.#account.dispatch.isCaptured(message.subject))
         ack.offer = { message, held, isResent: held.messageId !== holding.messageId };
-      else if (this.#account.dispatch.isCaptured(message.subject)) (this.#lateIds ??= new Set()).add(ack.id);
     } catch (error) {
       ack.outcome = { failure: asStoreError(error) };
       this.#heldIds?.delete(ack.id);
@@ -389,7 +386,6 @@ export class Intake {
     if (outcome instanceof StoreError) this.#refuse(PUBCOMP, id, outcome, REASON.idNotFound);
     else if (!this.#device.closed) this.#device.output.ack(PUBCOMP, id, outcome);
     this.#heldIds?.delete(id);
-    this.#lateIds?.delete(id);
     return !(outcome instanceof StoreError && outcome.isPassing);
   }
 

@@ -7,7 +7,6 @@
  */
 import type { TopicMessage } from '../core/index.ts';
 import type { Permitted } from '../../router/index.ts';
-import type { BrokerContext } from '../context.ts';
 import type { Held, HeldMessage, HeldMessages, Verdict } from '../store/held-messages.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import type { Author } from './author.ts';
@@ -29,19 +28,12 @@ export interface Offerer {
 }
 
 export class Captures {
-  readonly #context: BrokerContext;
   readonly #held: HeldMessages;
   readonly #dispatch: Dispatch;
 
-  constructor(context: BrokerContext, held: HeldMessages, dispatch: Dispatch) {
-    this.#context = context;
+  constructor(held: HeldMessages, dispatch: Dispatch) {
     this.#held = held;
     this.#dispatch = dispatch;
-  }
-
-  /** False also while a node of 0.10 may get the PUBREL, because it ignores verdicts and would store the message again. */
-  isDueBeforePubrec(subject: string): boolean {
-    return this.#dispatch.isCaptured(subject) && !this.#context.site.hasOlderNode();
   }
 
   /**

@@ -113,7 +113,7 @@ async function mayLackMessages(member: Member): Promise<boolean> {
   return now?.state.last_seq !== member.cut.state.last_seq;
 }
 
-/** False if no redrive has stored a job in the stream since its last cut. Servers of 0.10 don't tell. */
+/** False if no redrive has stored a job in the stream since its last cut. Other servers don't tell. */
 async function mayLackRedrives({ account, info, cut }: Member): Promise<boolean> {
   if (cut.redrives === undefined) return true;
   try {

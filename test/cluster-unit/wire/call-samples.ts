@@ -40,7 +40,6 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
     { step: 'accept', ballot, value: metaGroup },
     { granted: true, promised: ballot, acceptedBallot: { round: 1, node: 'n2' }, accepted: metaGroup },
   ],
-  serverId: [{}, { serverId: 'NABC' }],
   reachedNodes: [{}, { nodes: ['n1', 'n3'] }],
   consoleView: [{ json: bytes('{"view":"streams"}') }, { json: bytes('{"rows":[]}') }],
   accountClients: [{ isComplete: true, accounts: [{ account: 'A', count: 2, newestUs: timestampUs }] }, undefined],

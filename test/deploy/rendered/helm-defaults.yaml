@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace
   namespace: queues
 spec:
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace
   namespace: queues
 spec:
@@ -74,9 +74,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
 ---
 # Source: millrace/templates/access.yaml
 apiVersion: v1
@@ -88,9 +88,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
   annotations:
     helm.sh/resource-policy: keep
 type: Opaque
@@ -137,8 +137,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace-config
   namespace: queues
 
@@ -153,9 +153,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
 rules:
   - { apiGroups: [''], resources: [secrets], resourceNames: [millrace-cluster], verbs: [get, patch] }
   - { apiGroups: [''], resources: [pods], verbs: [list] }
@@ -170,9 +170,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: millrace-passwords }
 subjects: [{ kind: ServiceAccount, name: millrace-passwords, namespace: "queues" }]
 ---
@@ -185,8 +185,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -219,8 +219,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace
   namespace: queues
 spec:
@@ -244,8 +244,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.11.0
-    helm.sh/chart: millrace-0.11.0
+    app.kubernetes.io/version: 0.12.0
+    helm.sh/chart: millrace-0.12.0
   name: millrace
   namespace: queues
 spec:
@@ -268,8 +268,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.11.0
-        helm.sh/chart: millrace-0.11.0
+        app.kubernetes.io/version: 0.12.0
+        helm.sh/chart: millrace-0.12.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -298,7 +298,7 @@ spec:
               key: optional
               name: millrace-cluster
               optional: true
-        image: millrace:0.11.0
+        image: millrace:0.12.0
         lifecycle:
           preStop:
             exec:
@@ -360,7 +360,7 @@ spec:
         - /app/image/reload-on-change
         - /var/run/nats/nats.pid
         - /etc/nats-config
-        image: millrace:0.11.0
+        image: millrace:0.12.0
         name: reloader
         resources:
           limits:
@@ -439,9 +439,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
   annotations:
     argocd.argoproj.io/hook: Sync
 spec:
@@ -453,9 +453,9 @@ spec:
         app.kubernetes.io/name: millrace
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/component: passwords
-        app.kubernetes.io/version: "0.11.0"
+        app.kubernetes.io/version: "0.12.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: millrace-0.11.0
+        helm.sh/chart: millrace-0.12.0
     spec:
       restartPolicy: OnFailure
       serviceAccountName: millrace-passwords
@@ -471,7 +471,7 @@ spec:
       containers:
         - name: passwords
           
-          image: millrace:0.11.0
+          image: millrace:0.12.0
           command: ["node","/app/image/add-passwords.mjs","queues","millrace-cluster","password"]
           env:
             - name: NODE_LABELS
@@ -494,9 +494,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.11.0
+    helm.sh/chart: millrace-0.12.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -515,7 +515,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.11.0
+      image: millrace:0.12.0
       command:
         - sh
         - -exc

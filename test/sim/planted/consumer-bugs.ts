@@ -16,7 +16,6 @@ import { ProgressLog } from '../../../src/consumer/state/progress-log.ts';
 import { RouterOutlet } from '../../../src/jetstream/consume/consumer-outlet.ts';
 import { DeadLetterRoute } from '../../../src/jetstream/dead/dead-letter-route.ts';
 import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
-import { Captures } from '../../../src/mqtt/publish/captures.ts';
 import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
 import { Consumers } from '../../../src/mqtt/store/consumers.ts';
 import { HeldMessages } from '../../../src/mqtt/store/held-messages.ts';
@@ -266,7 +265,7 @@ export const CONSUMER_BUGS = {
   },
   captureAtRelease: {
     what: "a user's stream gets a message of QoS 2 only at its PUBREL",
-    changes: [faulty(Captures, { isDueBeforePubrec: () => false })],
+    changes: [faulty(Dispatch, { isCaptured: () => false })],
     symptom: /has dropped message \d+ after its PUBREC/,
     kind: 'devices',
     plan: { drills: [], faults: [], durationMs: 8000 },

@@ -1,10 +1,8 @@
 /**
  * Tests the acks that a cluster repeats, holds back or passes on. They must count for the life of the consumer that has
- * asked for them, and not after a reset or for another consumer of the same name. Each scenario is also played in a
- * cluster with the previous release, where lives have no numbers.
+ * asked for them, and not after a reset or for another consumer of the same name.
  */
 import assert from 'node:assert/strict';
-import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import {
   ackConfirmed,
@@ -17,11 +15,9 @@ import {
   settledMembers,
 } from '../clients/jetstream.ts';
 import { isolate } from '../faults.ts';
-import { holdLevelBack } from '../rare/older-level.ts';
-import { createStream, type Scenario, scenario as declare, type ScenarioOptions } from '../scenario.ts';
+import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
-import type { World } from '../world.ts';
 
 const JOBS = 6;
 const CONSUMER = 'JOBS.w';
@@ -30,14 +26,6 @@ const ACK_WAIT = { ack_wait: 600_000 * NS_PER_MS };
 /** By then every replica has applied what the leader has done. */
 const RECORDED_MS = 400;
 const WAYS = ['reset', 'created again'] as const;
-
-function scenario(title: string, options: ScenarioOptions, script: Scenario['script']): void {
-  declare(title, options, script);
-  const prepare = (world: World): void => {
-    holdLevelBack({ world, history: world.history, hasOlderNode: true }, Infinity);
-  };
-  declare(`${title}, beside an older node`, { ...options, ...SECOND_TIER, prepare, isTestOnly: true }, script);
-}
 
 /** A stream with three replicas, and a consumer that is younger than its messages. */
 class Site {
@@ -292,7 +280,7 @@ scenario('an ack that a deposed leader passes on proves its unrecorded delivery'
   await site.assertWorkedOff();
 });
 
-declare("a moved worker's ack counts for a reset consumer whose only node has paused", { nodes: 3 }, async (stage) => {
+scenario("a moved worker's ack counts for a reset consumer whose only node has paused", { nodes: 3 }, async (stage) => {
   const { world, operator } = stage;
   await createStream(stage, 'JOBS', { num_replicas: 1 });
   await operator.admin.request('JOBS', 'job');

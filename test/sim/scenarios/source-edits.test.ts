@@ -1,9 +1,12 @@
 /** Tests edits of sources, their consumers at queues, and origins that go back. */
 import assert from 'node:assert/strict';
+import { ConsumerNames } from '../../../src/sourcing/consumer-names.ts';
+import { LEVEL_OF } from '../../../src/stream/index.ts';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, storedPayloads, streamInfo } from '../clients/jetstream.ts';
 import { Shop } from '../commands/shop.ts';
+import { faulty, withAllFaulty, withFaulty } from '../faulty.ts';
 import { holdLevelBack } from '../rare/older-level.ts';
 import { createStream, restart, restartLeader, scenario } from '../scenario.ts';
 import { HUB, originIn, startEdge } from '../sites.ts';
@@ -154,19 +157,29 @@ scenario('leaf nodes with one configuration have a consumer each at a queue', { 
   assert.equal((await consumersOfA(stage.operator.admin)).length, 2);
 });
 
+/** Version 0.10 named a consumer by the stream and its account alone, and by the source if two have the same name. */
+const NAMES_OF_0_10 = faulty(ConsumerNames, {
+  of(source) {
+    const names = this.formerOf(source);
+    return names[names.length > 2 ? 1 : 0]!;
+  },
+});
+
 scenario(
   'after an upgrade, the consumer with the former name goes only when its successor holds the messages',
   { nodes: 1, ...HUB },
   async (stage) => {
     const { world, operator } = stage;
     const upgradeMs = 30_000;
-    holdLevelBack(stage, upgradeMs);
+    holdLevelBack(stage, upgradeMs, LEVEL_OF.sourceHistories - 1);
     await restart(stage, world.nodes);
     const far = stage.client('west', { node: startEdge(world, 'west'), stays: true });
     await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
-    await createStream(stage, 'T', { sources: [originIn('west', 'A')], max_msgs: 1, discard: 'new' });
-    await publish(stage);
-    await publish(stage, 'A.1', 'A.2', 'A.3');
+    await withFaulty(NAMES_OF_0_10, async () => {
+      await createStream(stage, 'T', { sources: [originIn('west', 'A')], max_msgs: 1, discard: 'new' });
+      await publish(stage);
+      await publish(stage, 'A.1', 'A.2', 'A.3');
+    });
     const before = await consumersOfA(far);
     await world.sleep(upgradeMs);
     await restart(stage, world.nodes);
@@ -206,12 +219,14 @@ for (const change of ['an upgrade', 'a removal']) {
       const { world } = stage;
       const isUpgrade = change === 'an upgrade';
       const upgradeMs = 20_000;
-      if (isUpgrade) holdLevelBack(stage, upgradeMs);
+      if (isUpgrade) holdLevelBack(stage, upgradeMs, LEVEL_OF.sourceHistories - 1);
       await restart(stage, world.nodes);
       const far = stage.client('west', { node: startEdge(world, 'west'), stays: true });
       await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
-      await createStream(stage, 'T', { sources: [originIn('west', 'A'), originIn('east', 'A')] });
-      await publish(stage);
+      await withAllFaulty(isUpgrade ? [NAMES_OF_0_10] : [], async () => {
+        await createStream(stage, 'T', { sources: [originIn('west', 'A'), originIn('east', 'A')] });
+        await publish(stage);
+      });
       const before = await consumersOfA(far);
       if (isUpgrade) {
         await world.sleep(upgradeMs);

@@ -5,24 +5,18 @@
  * The checker knows the life of each delivery from its own order of steps: a life begins while no pull request is open.
  * Late acks come at any time, also when the new life has delivered their messages again. And an ack of the present life
  * must be confirmed, through whichever node it is sent.
- *
- * Only in a cluster with the previous release, whose ack subjects name no life, a late ack may count for a message that
- * was delivered again. There the workers make sure that theirs have reached a leader before the new life's first pull.
  */
 import type { Client } from '../clients/client.ts';
-import { ackConfirmed, api, ATTEMPT_MS, type Delivery, fetch, NS_PER_MS } from '../clients/jetstream.ts';
+import { ackConfirmed, api, type Delivery, fetch, NS_PER_MS } from '../clients/jetstream.ts';
 import type { Stage, Workload } from '../stage.ts';
 import { PublishHistory } from './publish-history.ts';
 
 const STREAM = 'LIVES';
 const CONSUMER = `${STREAM}.replayed`;
-/** It never has a message. Its pull requests take the same way to the leader as the acks before them. */
-const EMPTY_CONSUMER = `${STREAM}.empty`;
 const BACKLOG = 5;
 const ACK_WAIT_MS = 1000;
 const PULL_MS = 300;
 const RETRY_MS = 100;
-const NO_MESSAGES = 404;
 const FINISHING = ['+ACK', '', '+TERM', '+NXT'];
 const ALL_KINDS = [...FINISHING, '-NAK', '+WPI'];
 
@@ -67,7 +61,7 @@ class Replays {
     this.#publishes = new PublishHistory(stage, STREAM);
     this.#admin = stage.client('replayer');
     const nodes = stage.random.shuffled(stage.world.nodes).slice(0, 2);
-    this.#workers = nodes.map((node) => stage.client('slowWorker', { node, stays: stage.hasOlderNode }));
+    this.#workers = nodes.map((node) => stage.client('slowWorker', { node }));
     this.#ackPolicy = stage.random.pick(['explicit', 'explicit', 'all']);
   }
 
@@ -78,16 +72,14 @@ class Replays {
   async prepare(): Promise<void> {
     const stage = this.#stage;
     await stage.addStream(STREAM, { subjects: ['lives.*'] });
-    await stage.addConsumer(EMPTY_CONSUMER, { filter_subject: 'lives.none' });
     for (let count = 0; count < BACKLOG; count++) await stage.eventually('a job is stored', () => this.#publish());
     await stage.eventually(`${CONSUMER} is created`, () => this.#create());
   }
 
   async playLife(): Promise<void> {
     const { world, random, history } = this.#stage;
-    const { hasOlderNode } = this.#stage;
     const late = random.shuffled(this.#held.splice(0));
-    await this.#answerLate(late.splice(0, hasOlderNode ? late.length : random.integer(0, late.length + 1)));
+    await this.#answerLate(late.splice(0, random.integer(0, late.length + 1)));
     if (random.chance(0.3)) await this.#publish();
     this.#open = new Set(this.#publishes.acknowledged().map(({ seq }) => seq!));
     // These deliveries get no answer in this life, so their messages must come again.
@@ -97,8 +89,7 @@ class Replays {
     await this.#answerLate(late);
     await world.sleep(2 * ACK_WAIT_MS * random.next());
     const last = await this.#workOff();
-    if (hasOlderNode) await this.#flushWorkers();
-    else if (last !== undefined) await this.#confirm(last);
+    if (last !== undefined) await this.#confirm(last);
     history.count('consumer lives');
     if (!this.#stage.faultsAreOver) await this.#beginLife();
   }
@@ -110,7 +101,6 @@ class Replays {
       worker.publish(reply, random.pick(ALL_KINDS));
       history.count('acks of earlier lives');
     }
-    if (this.#stage.hasOlderNode && held.length > 0) await this.#flushWorkers();
   }
 
   /** Returns the last delivery that was answered. */
@@ -160,18 +150,6 @@ class Replays {
       history.check(!isFinal, () => `life ${this.#life} of ${CONSUMER} delivered ${id} after its ack was confirmed`);
     }
     return deliveries;
-  }
-
-  /** Resolves when a leader has had all that the workers have sent, unless it was lost. */
-  async #flushWorkers(): Promise<void> {
-    this.#step = 'hears from its workers';
-    const flush = async (worker: Client): Promise<void> => {
-      const subject = `$JS.API.CONSUMER.MSG.NEXT.${EMPTY_CONSUMER}`;
-      while ((await worker.request(subject, '{"no_wait":true}', { timeoutMs: ATTEMPT_MS }))?.status !== NO_MESSAGES) {
-        await this.#stage.world.sleep(RETRY_MS);
-      }
-    };
-    await Promise.all(this.#workers.map(flush));
   }
 
   async #beginLife(): Promise<void> {

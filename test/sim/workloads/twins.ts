@@ -25,8 +25,6 @@ export async function startTwins(stage: Stage, sites: readonly Site[]): Promise<
     .shuffled(sites)
     .slice(0, 2)
     .map((site) => ({ ...site, isHub: site === sites[0], answered: new Set<number>() }));
-  // A node of the previous release writes no marks, so until it is gone, a mirror at its site must accept plain acks.
-  if (stage.hasOlderNode && twins[1]!.isHub) twins.reverse();
   const origin = twins[0]!;
   for (const twin of twins) {
     const config = twin === origin ? { subjects: ['twin'] } : { mirror: originIn(origin.domain, STREAM) };
