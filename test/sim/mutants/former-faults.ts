@@ -111,6 +111,18 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'unaware.length === 0',
     'mutant(ID, $&, true)',
   ],
+  [
+    'a new copy ends the consumer of a connected one with the same names',
+    'api/consumers/replaced-copy.ts',
+    '!pushBound',
+    'mutant(ID, $&, true)',
+  ],
+  [
+    'a replaced edge leaves its consumer behind',
+    'api/consumers/replaced-copy.ts',
+    'copy === undefined',
+    'mutant(ID, $&, true)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {
