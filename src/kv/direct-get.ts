@@ -207,10 +207,11 @@ async function getMultiLast(
         ? index.lastSeqPerSubject(filter, MAX_SUBJECTS)
         : await lastSeqsUpTo(stream, filter, upToSeq, runtime);
     if (found.length > MAX_SUBJECTS) return [TOO_MANY_RESULTS];
-    if (found.length === 0) return [NO_RESULTS];
+    const kept = found.filter((seq) => stream.index?.isBeingPurged(seq as Seq) !== true);
+    if (kept.length === 0) return [NO_RESULTS];
     return readListed(
       stream,
-      found.filter((seq) => seq >= request.seq),
+      kept.filter((seq) => seq >= request.seq),
       response,
       upToSeq,
     );
@@ -271,6 +272,8 @@ async function lastSeqsUpTo(
 class Reading {
   /** The message of the last step, whether or not it was readable. */
   seq = 0 as Seq;
+  readonly #stream: StreamReader;
+  readonly #filter: SubjectFilter | undefined;
   readonly #cursor: StreamCursor;
   readonly #runtime: Runtime;
   #readInSlice = 0;
@@ -283,6 +286,8 @@ class Reading {
     range: { readonly position: Seq; readonly filter: SubjectFilter | undefined },
     runtime: Runtime,
   ) {
+    this.#stream = stream;
+    this.#filter = range.filter;
     this.#runtime = runtime;
     this.#cursor = stream.openCursor({
       ...range,
@@ -311,7 +316,9 @@ class Reading {
     switch (step) {
       case 'message':
         this.seq = cursor.view.seq;
-        return step;
+        if (this.#stream.index?.isBeingPurged(this.seq) !== true) return step;
+        this.#ready = this.#skipPurged();
+        return 'later';
       case 'end':
         return step;
       case 'unavailable':
@@ -326,6 +333,12 @@ class Reading {
         });
         return 'later';
     }
+  }
+
+  /** The index finds the next message without reading those that a purge is about to remove. */
+  async #skipPurged(): Promise<void> {
+    const end = this.#stream.state().lastSeq + 1;
+    this.#cursor.seek(((await this.#stream.nextUnpurged(this.#filter, this.seq)) || end) as Seq);
   }
 
   again(): Promise<void> {

@@ -46,6 +46,8 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
     if (seq === NO_SEQ) return NOT_FOUND;
     const message = emptyStoredMessage();
     const step = await readMessage(stream, seq, message);
+    // Only now is it certain that the message's part of the index needs no read of the disk.
+    if (step === 'message' && exact && (await stream.query((index) => isGone(index, seq)))) return NOT_FOUND;
     if (step === 'message') return { kind: 'found', message };
     if (step !== 'gone') return { kind: step, seq };
   }
@@ -58,8 +60,11 @@ export async function lookUpMessage(stream: StreamReader, selector: MessageSelec
  */
 export async function lookUpFew(stream: StreamReader, filter: SubjectFilter): Promise<StoredMessage[] | undefined> {
   await stream.prepareFilter(filter);
-  const seqs = await stream.query((index) => index.lastSeqPerSubject(filter, FEW.messages));
-  if (seqs.length > FEW.messages) return undefined;
+  const seqs = await stream.query((index) => {
+    const lastSeqs = index.lastSeqPerSubject(filter, FEW.messages);
+    return lastSeqs.length > FEW.messages ? undefined : lastSeqs.filter((seq) => !index.isBeingPurged(seq as Seq));
+  });
+  if (seqs === undefined) return undefined;
   const messages: StoredMessage[] = [];
   let bytes = 0;
   for (const seq of seqs) {
@@ -72,17 +77,22 @@ export async function lookUpFew(stream: StreamReader, filter: SubjectFilter): Pr
   return messages;
 }
 
+function isGone(index: StreamIndex, seq: Seq): boolean {
+  return !index.isLive(seq) || index.isBeingPurged(seq);
+}
+
 async function findSeq(stream: StreamReader, selector: MessageSelector): Promise<Seq> {
   const { lastBySubject, nextBySubject } = selector;
   if (lastBySubject !== '' || nextBySubject !== '') {
     const filter = requestedFilter([lastBySubject || nextBySubject]);
     await stream.prepareFilter(filter);
-    if (lastBySubject !== '') return stream.queryInSlices((index) => index.lastSeqOf(filter));
-    return stream.query((index) => stream.nextSeqOf(filter, lowerBound(index, selector)));
+    if (lastBySubject !== '') return stream.queryInSlices((index) => index.lastUnpurged(filter));
+    return stream.query((index) => stream.nextUnpurged(filter, lowerBound(index, selector)));
   }
   return stream.query((index) => {
     const from = lowerBound(index, selector);
-    return from > index.state().lastSeq ? NO_SEQ : from;
+    if (from > index.state().lastSeq) return NO_SEQ;
+    return selector.startTimeUs === undefined ? from : stream.nextUnpurged(undefined, from);
   });
 }
 

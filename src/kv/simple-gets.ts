@@ -54,6 +54,7 @@ export class SimpleAnswer {
 
   #read(stream: StreamReader, seq: Seq): boolean {
     if (stream.read(seq, this.#message, this.#ignore) !== 'message') return false;
+    if (stream.index?.isBeingPurged(seq) === true) return false;
     const answering = stream.config.name;
     if (this.#writerFor !== answering) {
       this.#writer = new ReplyWriter(answering);

@@ -15,6 +15,8 @@ import type { SubjectFilter } from '../types.ts';
  * where it probably finds the answer sooner.
  */
 const MANY_SUBJECTS = 4096;
+/** Passing over a match costs about as much as checking this many messages. */
+const SKIP_EFFORT = 16;
 
 /** Highest sequence with a matching subject that is live in the first slice; 0 if there is none. */
 export function* lastSeqOf(store: MessageStore, filter: SubjectFilter | undefined): Sliced<number> {
@@ -83,13 +85,25 @@ function* collectLastSeqs(store: MessageStore, filter: SubjectFilter | undefined
   return seqs;
 }
 
-/** Lowest live matching sequence at or after `from`; 0 if there is none. */
-export function* nextSeqOf(current: () => MessageStore, filter: SubjectFilter, from: number): Sliced<number> {
-  let store = current();
+/** Lowest live matching sequence at or after `from` that `skips` lets through; 0 if there is none. */
+export function* nextSeqOf(
+  current: () => MessageStore,
+  filter: SubjectFilter | undefined,
+  from: number,
+  skips?: (seq: number) => boolean,
+): Sliced<number> {
+  let [store, meter] = [current(), new SliceMeter()];
   for (let scan = new MatchScan(store, filter, from); ;) {
     const step = scan.find();
-    if (step !== 'paused') return step === 'match' ? scan.position : 0;
+    if (step === 'end') return 0;
+    if (step === 'match') {
+      if (skips?.(scan.position) !== true) return scan.position;
+      scan.position++;
+      spend(SKIP_EFFORT);
+      if (!meter.isOver) continue;
+    }
     yield;
+    meter = new SliceMeter();
     if (store !== current()) scan = new MatchScan((store = current()), filter, scan.position);
   }
 }

@@ -123,6 +123,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'copy === undefined',
     'mutant(ID, $&, true)',
   ],
+  [
+    'a get finds a message whose purge has begun',
+    'stream/stream-reads.ts',
+    'isBeingPurged(this.replica.state, seq)',
+    'mutant(ID, $&, false)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {
