@@ -129,6 +129,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'isBeingPurged(this.replica.state, seq)',
     'mutant(ID, $&, false)',
   ],
+  [
+    'a rescue overlooks a purge when it weighs two histories',
+    'jetstream/upkeep/set-aside.ts',
+    'stream.lastChangeUs',
+    'mutant(ID, $&, 0)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {
