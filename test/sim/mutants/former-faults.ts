@@ -135,6 +135,18 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'stream.lastChangeUs',
     'mutant(ID, $&, 0)',
   ],
+  [
+    'a pull for a deleted consumer gets no answer over a leaf link',
+    'jetstream/consume/consumer-gateway.ts',
+    'this.#mayBeAnsweredElsewhere(request, publisher)',
+    'mutant(ID, $&, true)',
+  ],
+  [
+    'a pull is refused although another JetStream has its consumer',
+    'jetstream/consume/consumer-gateway.ts',
+    'if (this.#mayBeAnsweredElsewhere(request, publisher))',
+    'if (mutant(ID, this.#mayBeAnsweredElsewhere(request, publisher), false))',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

@@ -1,0 +1,64 @@
+/** Pull requests for a consumer that does not exist, from workers that the router alone would leave without an answer. */
+import assert from 'node:assert/strict';
+import type { Client } from '../clients/client.ts';
+import { addConsumer, api } from '../clients/jetstream.ts';
+import { createStream, scenario } from '../scenario.ts';
+import { apiOf, HUB, startEdge } from '../sites.ts';
+import type { Stage } from '../stage.ts';
+
+const NEXT = 'CONSUMER.MSG.NEXT.S.C';
+
+/** Resolves with the statuses and payloads that a pull request has brought after half a second. */
+async function pull({ world }: Stage, client: Client, prefix = '$JS.API'): Promise<(number | string)[]> {
+  const [reply, answers] = [client.newInbox(), [] as (number | string)[]];
+  await client.connected();
+  client.subscribe(reply, ({ status, payload }) => answers.push(status || payload));
+  client.publish(`${prefix}.${NEXT}`, '1', { reply });
+  await world.sleep(500);
+  return answers;
+}
+
+for (const nodes of [1, 3]) {
+  scenario(
+    `a pull for a deleted consumer is refused at an edge and beside a watcher, with ${nodes} nodes`,
+    { nodes, ...HUB },
+    async (stage) => {
+      const { world, operator } = stage;
+      await createStream(stage, 'S', { num_replicas: nodes });
+      const far = stage.client('far', { node: startEdge(world, 'west'), stays: true });
+      const near = world.nodes.map((node) => stage.client('near', { node, stays: true }));
+      await stage.eventually('the link is up', async () => (await far.request(`${apiOf('hub')}.INFO`))?.status === 0);
+      for (const client of [operator.admin, far])
+        stage.client('watcher', { node: client.node }).subscribe('>', () => undefined);
+      for (const deletion of ['CONSUMER.DELETE.S.C', 'STREAM.DELETE.S']) {
+        assert.ok(await addConsumer(operator.admin, 'S.C', {}));
+        assert.ok(await api(operator.admin, deletion));
+        await world.sleep(200);
+        assert.deepEqual(await pull(stage, far, apiOf('hub')), [503], deletion);
+        for (const client of near) assert.deepEqual(await pull(stage, client), [503], deletion);
+      }
+    },
+  );
+}
+
+const IMPORTS = {
+  app: `exports: [{ service: "$JS.API.${NEXT}", response_type: stream }]`,
+  accounts: `FAR { jetstream: enabled, users: [{ user: far, password: secret }],
+    imports: [{ service: { account: APP, subject: "$JS.API.${NEXT}" } }] }`,
+};
+
+for (const owner of ['app', 'far']) {
+  scenario(
+    `a pull that two accounts get is not refused if the user ${owner} has the consumer`,
+    { nodes: 1, ...IMPORTS },
+    async (stage) => {
+      const client = stage.client('owner', { user: owner });
+      await createStream(stage, 'S', {}, client);
+      assert.ok(await addConsumer(client, 'S.C', {}));
+      const job = pull(stage, stage.client('worker', { user: 'far' }));
+      await stage.world.sleep(200);
+      await client.request('S', 'job');
+      assert.deepEqual(await job, ['job']);
+    },
+  );
+}
