@@ -43,6 +43,7 @@ export namespace millrace {
         serverId: string;
         stopping: boolean;
         hasStoppedReplica: boolean;
+        tellsTime: boolean;
         static encode(message: millrace.Description.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Description & millrace.Description.$Shape;
     }
@@ -70,6 +71,7 @@ export namespace millrace {
             serverId?: (string|null);
             stopping?: (boolean|null);
             hasStoppedReplica?: (boolean|null);
+            tellsTime?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Description.$Properties;
@@ -196,6 +198,52 @@ export namespace millrace {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.InterestUpdate.Interest.$Properties;
+        }
+    }
+    interface IClockReading extends millrace.ClockReading.$Properties {
+    }
+    class ClockReading {
+        constructor(properties?: millrace.ClockReading.$Properties);
+        $unknowns?: Uint8Array[];
+        sentMs: number;
+        echoMs?: (number|null);
+        systemUs: number;
+        timeUs?: (number|null);
+        jumps: millrace.ClockReading.Jump.$Properties[];
+        hasGoneBack: boolean;
+        static encode(message: millrace.ClockReading.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ClockReading & millrace.ClockReading.$Shape;
+    }
+    namespace ClockReading {
+        interface $Properties {
+            sentMs?: (number|null);
+            echoMs?: (number|null);
+            systemUs?: (number|null);
+            timeUs?: (number|null);
+            jumps?: (millrace.ClockReading.Jump.$Properties[]|null);
+            hasGoneBack?: (boolean|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.ClockReading.$Properties;
+        interface IJump extends millrace.ClockReading.Jump.$Properties {
+        }
+        class Jump {
+            constructor(properties?: millrace.ClockReading.Jump.$Properties);
+            $unknowns?: Uint8Array[];
+            toUs: number;
+            byUs: number;
+            mayCorrect: boolean;
+            static encode(message: millrace.ClockReading.Jump.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ClockReading.Jump & millrace.ClockReading.Jump.$Shape;
+        }
+        namespace Jump {
+            interface $Properties {
+                toUs?: (number|null);
+                byUs?: (number|null);
+                mayCorrect?: (boolean|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = millrace.ClockReading.Jump.$Properties;
         }
     }
     interface ILeaderships extends millrace.Leaderships.$Properties {

@@ -104,6 +104,7 @@ export const millrace = $root.millrace = (() => {
         Description.prototype.serverId = "";
         Description.prototype.stopping = false;
         Description.prototype.hasStoppedReplica = false;
+        Description.prototype.tellsTime = false;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -181,6 +182,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 21, wireType 0 =*/168).bool(message.stopping);
             if (message.hasStoppedReplica != null && $Object.hasOwnProperty.call(message, "hasStoppedReplica") && message.hasStoppedReplica !== false)
                 writer.uint32(/* id 22, wireType 0 =*/176).bool(message.hasStoppedReplica);
+            if (message.tellsTime != null && $Object.hasOwnProperty.call(message, "tellsTime") && message.tellsTime !== false)
+                writer.uint32(/* id 30, wireType 0 =*/240).bool(message.tellsTime);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -397,6 +400,15 @@ export const millrace = $root.millrace = (() => {
                             message.hasStoppedReplica = value;
                         else
                             delete message.hasStoppedReplica;
+                        continue;
+                    }
+                case 30: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.tellsTime = value;
+                        else
+                            delete message.tellsTime;
                         continue;
                     }
                 }
@@ -1049,6 +1061,251 @@ export const millrace = $root.millrace = (() => {
             return Interest;
         })();
         return InterestUpdate;
+    })();
+    millrace.ClockReading = (function() {
+        const ClockReading = function (properties) {
+            this.jumps = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        ClockReading.prototype.sentMs = 0;
+        ClockReading.prototype.echoMs = null;
+        ClockReading.prototype.systemUs = 0;
+        ClockReading.prototype.timeUs = null;
+        ClockReading.prototype.jumps = $util.emptyArray;
+        ClockReading.prototype.hasGoneBack = false;
+        // OneOf field names bound to virtual getters and setters
+        let $oneOfFields;
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ClockReading.prototype, "_echoMs", {
+            get: $util.oneOfGetter($oneOfFields = ["echoMs"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ClockReading.prototype, "_timeUs", {
+            get: $util.oneOfGetter($oneOfFields = ["timeUs"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        ClockReading.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.sentMs != null && $Object.hasOwnProperty.call(message, "sentMs") && !$Object.is(message.sentMs, 0))
+                writer.uint32(/* id 1, wireType 1 =*/9).double(message.sentMs);
+            if (message.echoMs != null && $Object.hasOwnProperty.call(message, "echoMs"))
+                writer.uint32(/* id 2, wireType 1 =*/17).double(message.echoMs);
+            if (message.systemUs != null && $Object.hasOwnProperty.call(message, "systemUs") && !$Object.is(message.systemUs, 0))
+                writer.uint32(/* id 3, wireType 1 =*/25).double(message.systemUs);
+            if (message.timeUs != null && $Object.hasOwnProperty.call(message, "timeUs"))
+                writer.uint32(/* id 4, wireType 1 =*/33).double(message.timeUs);
+            if (message.jumps != null && message.jumps.length)
+                for (let i = 0; i < message.jumps.length; ++i)
+                    $root.millrace.ClockReading.Jump.encode(message.jumps[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+            if (message.hasGoneBack != null && $Object.hasOwnProperty.call(message, "hasGoneBack") && message.hasGoneBack !== false)
+                writer.uint32(/* id 6, wireType 0 =*/48).bool(message.hasGoneBack);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        ClockReading.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.ClockReading();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 1)
+                            break;
+                        if (!$Object.is(value = reader.double(), 0))
+                            message.sentMs = value;
+                        else
+                            delete message.sentMs;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 1)
+                            break;
+                        message.echoMs = reader.double();
+                        message._echoMs = "echoMs";
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 1)
+                            break;
+                        if (!$Object.is(value = reader.double(), 0))
+                            message.systemUs = value;
+                        else
+                            delete message.systemUs;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 1)
+                            break;
+                        message.timeUs = reader.double();
+                        message._timeUs = "timeUs";
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.jumps && message.jumps.length))
+                            message.jumps = [];
+                        message.jumps.push($root.millrace.ClockReading.Jump.decode(reader, reader.size(), $undefined, _depth + 1));
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.hasGoneBack = value;
+                        else
+                            delete message.hasGoneBack;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        ClockReading.Jump = (function() {
+            const Jump = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Jump.prototype.toUs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Jump.prototype.byUs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Jump.prototype.mayCorrect = false;
+            Jump.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.toUs != null && $Object.hasOwnProperty.call(message, "toUs") && (typeof message.toUs === "object" ? message.toUs.low || message.toUs.high : message.toUs !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.toUs);
+                if (message.byUs != null && $Object.hasOwnProperty.call(message, "byUs") && (typeof message.byUs === "object" ? message.byUs.low || message.byUs.high : message.byUs !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.byUs);
+                if (message.mayCorrect != null && $Object.hasOwnProperty.call(message, "mayCorrect") && message.mayCorrect !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.mayCorrect);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Jump.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.ClockReading.Jump();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.toUs = value;
+                            else
+                                delete message.toUs;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.byUs = value;
+                            else
+                                delete message.byUs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.mayCorrect = value;
+                            else
+                                delete message.mayCorrect;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return Jump;
+        })();
+        return ClockReading;
     })();
     millrace.Leaderships = (function() {
         const Leaderships = function (properties) {
