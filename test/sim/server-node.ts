@@ -19,6 +19,7 @@ import type { History } from './history.ts';
 import type { Network } from './machine/network.ts';
 import { Process } from './machine/process.ts';
 import { simulatedMachine } from './machine/simulated-machine.ts';
+import type { TrueAges } from './models/true-ages.ts';
 import { Volume } from './machine/volume.ts';
 
 /** The store lies directly below the root, which is the only directory of a new volume. */
@@ -49,6 +50,7 @@ export interface NodeSurroundings {
   readonly time: VirtualTime;
   readonly network: Network;
   readonly history: History;
+  readonly trueAges: TrueAges;
   readonly nodes: readonly ServerNode[];
 }
 
@@ -153,6 +155,7 @@ export class ServerNode {
     const process = new Process(this.host, time, forked, this.clockRate ?? 1 + MAX_DRIFT * (2 * random.next() - 1));
     process.wallOffsetUs = this.#wallOffsetUs;
     process.turnMs = this.turnMs;
+    this.#around.trueAges.starts(process);
     const server = new Server({
       options: this.#readOptions().options,
       program: 'millrace',
@@ -227,6 +230,7 @@ export class ServerNode {
   /** Sets the system clock to the correct time plus `offsetMs`. */
   setClock(offsetMs: number): void {
     this.#note('has its clock set', { offsetMs });
+    this.#around.trueAges.clockSet(this, offsetMs - this.#wallOffsetUs / 1000);
     this.#wallOffsetUs = offsetMs * 1000;
     if (this.#running !== undefined) this.#running.process.wallOffsetUs = this.#wallOffsetUs;
   }

@@ -16,6 +16,7 @@ import { History } from './history.ts';
 import { Network } from './machine/network.ts';
 import { withPoison } from './machine/poison.ts';
 import { Process } from './machine/process.ts';
+import { TrueAges } from './models/true-ages.ts';
 import { ServerNode, STORE_DIRECTORY } from './server-node.ts';
 
 export const CLIENT_PORT = 4222;
@@ -63,6 +64,7 @@ export class World {
   readonly time = new VirtualTime();
   readonly history = new History(this.time);
   readonly excuses = new Excuses(this.time, this.history);
+  readonly trueAges: TrueAges = new TrueAges(this);
   readonly random: Random;
   readonly network: Network;
   readonly nodes: readonly ServerNode[];

@@ -1,0 +1,85 @@
+/**
+ * Checks in every run that no message expires early by the true time, which no server knows. It notes when each time was
+ * first stamped on an entry, and judges each message that a leader finds expired.
+ */
+import type { Runtime } from '../../../src/base/runtime.ts';
+import { ExpiredMessageFinder, type ExpiredMessages } from '../../../src/stream/expiry/expired-messages.ts';
+import type { ReplicatedState } from '../../../src/stream/replicated-state.ts';
+import { StreamClock } from '../../../src/stream/stream-clock.ts';
+import { sound } from '../faulty.ts';
+import { privateOf } from '../probed.ts';
+import type { NodeSurroundings, ServerNode } from '../server-node.ts';
+
+/** Times are noted in steps of this size. The messages of an entry are a microsecond apart, so they span two at most. */
+const GRAIN_US = 100_000;
+/** Less than a second is no jump, and the clocks of two leaders may differ by as much. */
+const SLACK_MS = 1000;
+
+const checkers = new WeakMap<Runtime, TrueAges>();
+
+export class TrueAges {
+  readonly #around: NodeSurroundings;
+  /** For each stream's name, the true time at which each of its times was first used. */
+  readonly #stamped = new Map<string, Map<number, number>>();
+  /** The nodes whose clock was set forward since the first entry. */
+  readonly #ahead = new Set<ServerNode>();
+  #wasAnySetBack = false;
+  /** True once the cluster has had to trust a time at which wrong clocks started, as the manual says that it does. */
+  #isExcused = false;
+
+  constructor(around: NodeSurroundings) {
+    this.#around = around;
+  }
+
+  clockSet(node: ServerNode, byMs: number): void {
+    if (this.#stamped.size === 0) return;
+    if (byMs > 0) this.#ahead.add(node);
+    this.#wasAnySetBack ||= byMs < 0;
+  }
+
+  starts(process: Runtime): void {
+    checkers.set(process, this);
+    const { nodes } = this.#around;
+    const isCold = nodes.filter(({ isRunning }) => isRunning).length <= nodes.length / 2;
+    this.#isExcused ||= isCold && (this.#wasAnySetBack || this.#ahead.size > nodes.length / 2);
+  }
+
+  stamped(stream: string, timeUs: number): void {
+    const times = this.#stamped.getOrInsertComputed(stream, () => new Map());
+    times.getOrInsert(Math.floor(timeUs / GRAIN_US), this.#around.time.nowMs);
+  }
+
+  expired({ config, store }: ReplicatedState, { below, seqs }: ExpiredMessages): void {
+    if (this.#isExcused) return;
+    const { time, nodes, history } = this.#around;
+    const times = this.#stamped.get(config.mirror?.name ?? config.name);
+    const rate = Math.max(1, ...nodes.map(({ fastestClockRate }) => fastestClockRate));
+    // The last message of a range is its youngest.
+    for (const seq of below > 0 ? [below - 1, ...seqs] : seqs) {
+      const block = store.table.from(seq)!;
+      const { times: timesUs, ttls } = block.columns;
+      const slot = block.slotFrom(seq);
+      const grain = Math.floor(timesUs[slot]! / GRAIN_US);
+      // A message that was copied from another site has no known time.
+      const ageMs = time.nowMs - Math.min(times?.get(grain) ?? -Infinity, times?.get(grain - 1) ?? Infinity);
+      const limitMs = Math.min(...[config.maxAgeMs, ttls[slot]! * 1000].filter((ms) => ms > 0));
+      if (ageMs * rate + SLACK_MS < limitMs)
+        history.violation(`message ${seq} of ${config.name} expires early: after ${ageMs} ms of ${limitMs}`);
+    }
+  }
+}
+
+const proposed = sound(StreamClock, 'proposed');
+StreamClock.prototype.proposed = function (timeUs) {
+  const state = privateOf(this, '#state') as () => ReplicatedState;
+  checkers.get(this.node.real)?.stamped(state().config.name, timeUs);
+  proposed.call(this, timeUs);
+};
+
+const find = sound(ExpiredMessageFinder, 'find');
+ExpiredMessageFinder.prototype.find = function (guard) {
+  const found = find.call(this, guard);
+  const { node } = privateOf(this, '#clock') as StreamClock;
+  checkers.get(node.real)?.expired(privateOf(this, '#state') as ReplicatedState, found);
+  return found;
+};
