@@ -4993,6 +4993,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.endHold = null;
         Request.prototype.sentPositions = null;
         Request.prototype.awaitRevision = null;
+        Request.prototype.keptGroups = null;
         Request.prototype.join = null;
         Request.prototype.observe = null;
         Request.prototype.comeBack = null;
@@ -5012,7 +5013,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "keptGroups", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -5088,6 +5089,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.SentPositions.encode(message.sentPositions, writer.uint32(/* id 56, wireType 2 =*/450).fork(), _depth + 1).ldelim();
             if (message.awaitRevision != null && $Object.hasOwnProperty.call(message, "awaitRevision"))
                 $root.millrace.ApiAnswer.Revision.encode(message.awaitRevision, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
+            if (message.keptGroups != null && $Object.hasOwnProperty.call(message, "keptGroups"))
+                $root.millrace.KeptGroupsQuestion.encode(message.keptGroups, writer.uint32(/* id 62, wireType 2 =*/498).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -5241,6 +5244,13 @@ export const millrace = $root.millrace = (() => {
                         message.call = "awaitRevision";
                         continue;
                     }
+                case 62: {
+                        if (wireType !== 2)
+                            break;
+                        message.keptGroups = $root.millrace.KeptGroupsQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.keptGroups);
+                        message.call = "keptGroups";
+                        continue;
+                    }
                 case 30: {
                         if (wireType !== 2)
                             break;
@@ -5386,6 +5396,7 @@ export const millrace = $root.millrace = (() => {
         Reply.prototype.reachedNodes = null;
         Reply.prototype.consoleView = null;
         Reply.prototype.leafAccounts = null;
+        Reply.prototype.keptGroups = null;
         Reply.prototype.usage = null;
         Reply.prototype.leaderLoad = null;
         Reply.prototype.witness = null;
@@ -5406,7 +5417,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Reply.prototype, "outcome", {
-            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "reachedNodes", "consoleView", "leafAccounts", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "reachedNodes", "consoleView", "leafAccounts", "keptGroups", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Reply.encode = function (message, writer, _depth) {
@@ -5466,6 +5477,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.Empty.encode(message.removeDeadLetters, writer.uint32(/* id 48, wireType 2 =*/386).fork(), _depth + 1).ldelim();
             if (message.deletedConsumers != null && $Object.hasOwnProperty.call(message, "deletedConsumers"))
                 $root.millrace.ConsumerIds.encode(message.deletedConsumers, writer.uint32(/* id 55, wireType 2 =*/442).fork(), _depth + 1).ldelim();
+            if (message.keptGroups != null && $Object.hasOwnProperty.call(message, "keptGroups"))
+                $root.millrace.GroupIds.encode(message.keptGroups, writer.uint32(/* id 62, wireType 2 =*/498).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -5554,6 +5567,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.leafAccounts = $root.millrace.LeafAccounts.decode(reader, reader.size(), $undefined, _depth + 1, message.leafAccounts);
                         message.outcome = "leafAccounts";
+                        continue;
+                    }
+                case 62: {
+                        if (wireType !== 2)
+                            break;
+                        message.keptGroups = $root.millrace.GroupIds.decode(reader, reader.size(), $undefined, _depth + 1, message.keptGroups);
+                        message.outcome = "keptGroups";
                         continue;
                     }
                 case 19: {
@@ -7346,6 +7366,182 @@ export const millrace = $root.millrace = (() => {
             return message;
         };
         return LeafAccounts;
+    })();
+    millrace.KeptGroupsQuestion = (function() {
+        const KeptGroupsQuestion = function (properties) {
+            this.groups = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        KeptGroupsQuestion.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        KeptGroupsQuestion.prototype.groups = $util.emptyArray;
+        KeptGroupsQuestion.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+                writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.index);
+            if (message.groups != null && message.groups.length)
+                writer.uint32(/* id 2, wireType 2 =*/18).uint32s(message.groups);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        KeptGroupsQuestion.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.KeptGroupsQuestion();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.index = value;
+                        else
+                            delete message.index;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType === 2) {
+                            if (!(message.groups && message.groups.length))
+                                message.groups = [];
+                            reader.uint32s(message.groups);
+                            continue;
+                        }
+                        if (wireType !== 0)
+                            break;
+                        if (!(message.groups && message.groups.length))
+                            message.groups = [];
+                        message.groups.push(reader.uint32());
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return KeptGroupsQuestion;
+    })();
+    millrace.GroupIds = (function() {
+        const GroupIds = function (properties) {
+            this.groups = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        GroupIds.prototype.groups = $util.emptyArray;
+        GroupIds.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.groups != null && message.groups.length)
+                writer.uint32(/* id 1, wireType 2 =*/10).uint32s(message.groups);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        GroupIds.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.GroupIds();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType === 2) {
+                            if (!(message.groups && message.groups.length))
+                                message.groups = [];
+                            reader.uint32s(message.groups);
+                            continue;
+                        }
+                        if (wireType !== 0)
+                            break;
+                        if (!(message.groups && message.groups.length))
+                            message.groups = [];
+                        message.groups.push(reader.uint32());
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        return GroupIds;
     })();
     millrace.ApiQuestion = (function() {
         const ApiQuestion = function (properties) {

@@ -403,6 +403,28 @@ test('only a recorded deletion makes a group deleted, and the latest 4,096 are r
   );
 });
 
+test('a deletion is remembered until each holder has dropped its copy or was removed, also in a checkpoint', async () => {
+  const source = machine();
+  const { state } = source;
+  const members = NODES.slice(0, 3);
+  for (let group = 2; group <= 4 + 4096; group++) {
+    state.apply({ op: 'create', assignment: { ...assignment('S', group), members, groupName: `G${group}` } });
+    state.apply({ op: 'delete', account: 'A', name: 'S', awaitsDrops: true });
+  }
+  for (const node of members) {
+    const groupNames = node === members[2] ? ['G4', 'G5'] : ['G2', 'G4', 'G5'];
+    state.apply({ op: 'reserve', nextGroup: 1 as GroupId, dropped: { node, groupNames } });
+  }
+  const sink = new Pages();
+  source.machine.beginCheckpoint();
+  source.machine.writePages(sink, Infinity);
+  const restored = machine();
+  await restored.machine.restore({ appliedIndex: AT_END, pages: sink.inOrder() });
+  assert.deepEqual([restored.state.wasDeleted('G2'), restored.state.wasDeleted('G4')], [true, false]);
+  restored.state.apply({ op: 'remove', node: members[2]! });
+  assert.deepEqual([restored.state.wasDeleted('G2'), restored.state.wasDeleted('G5')], [false, true]);
+});
+
 test('a salvage records no deletion for a stream that one of the same name has displaced', () => {
   const { state } = machine();
   state.apply({ op: 'create', assignment: assignment('S', 2) });

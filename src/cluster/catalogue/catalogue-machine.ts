@@ -13,7 +13,7 @@ import { StorageError } from '../../base/errors.ts';
 import { allocateRecord, RECORD_HEADER_BYTES } from '../../storage/format/index.ts';
 import type { Entry, GroupId, GroupStatus, LogIndex, PageSink, Remains, StateMachine } from '../../raft/index.ts';
 import { completeCatalogue, type StoredStreams } from './catalogue-completion.ts';
-import { type CatalogueRecord, CatalogueState, type RecordResult } from './catalogue-state.ts';
+import { type CatalogueRecord, CatalogueState, type RecordResult, type UndroppedStream } from './catalogue-state.ts';
 import type { StreamAssignment } from '../types.ts';
 
 const FORMAT_VERSION = 1;
@@ -31,6 +31,7 @@ interface Head {
   readonly nodes: readonly NodeId[];
   readonly removed: readonly NodeId[];
   readonly deleted?: readonly string[];
+  readonly undropped?: readonly UndroppedStream[];
 }
 
 /** Events of the state machine, for the components that run the meta group. */
@@ -174,6 +175,7 @@ export class CatalogueMachine implements StateMachine {
       nodes: this.#state.nodes(),
       removed: this.#state.removedNodes(),
       deleted: this.#state.deletedGroups(),
+      undropped: this.#state.undroppedStreams(),
     };
   }
 

@@ -7,10 +7,12 @@ import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, Term } from '../../raft/index.ts';
+import { META_GROUP } from '../../raft/index.ts';
 import { encodeRecords, type MetaListener } from './catalogue-machine.ts';
 import {
   type CatalogueRecord,
   type CatalogueState,
+  type DroppedCopies,
   Load,
   type RecordResult,
   settled,
@@ -74,6 +76,8 @@ export interface CatalogueWriterOptions {
    * configuration, in case the server joins a cluster later.
    */
   readonly ignoresPlacement?: boolean;
+  /** True if something calls `noteDropped`. A single server can't miss a deletion. */
+  readonly awaitsDrops?: true;
   /** Called when the group's status changed, possibly before it is open on this node. */
   readonly statusChanged: (status: GroupStatus) => void;
 }
@@ -133,6 +137,12 @@ export class CatalogueWriter implements MetaListener {
     if (this.#options.state.hasNode(node) === (op === 'admit')) return false;
     const result = await this.#propose({ record: { op, node }, outcome: undefined }, undefined);
     return result.kind === 'node' && result.done;
+  }
+
+  /** @throws {UnavailableError} */
+  async noteDropped(dropped: DroppedCopies): Promise<void> {
+    this.#checkLeading();
+    await this.#propose({ record: { op: 'reserve', nextGroup: META_GROUP, dropped }, outcome: undefined }, undefined);
   }
 
   /** Resolves when reads of the catalogue on this node are linearizable. @throws {UnavailableError} */
@@ -203,7 +213,8 @@ export class CatalogueWriter implements MetaListener {
       return inFlight === undefined ? { kind: 'answer', result } : { kind: 'wait', settled: inFlight.settled };
     }
     if (change.kind === 'deleteStream') {
-      return { kind: 'propose', record: { op: 'delete', account, name }, outcome: undefined };
+      const { awaitsDrops } = this.#options;
+      return { kind: 'propose', record: { op: 'delete', account, name, awaitsDrops }, outcome: undefined };
     }
     if (change.kind === 'settleStream') {
       const { generation } = change;

@@ -53,6 +53,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
   retainedWrites: [{ account: 'A' }, undefined],
   endHold: [{ id: 2 ** 48 + 5 }, undefined],
   awaitRevision: [{ group, revision: Number.MAX_SAFE_INTEGER }, undefined],
+  keptGroups: [{ index, groups: [group] }, { groups: [group] }],
   sentPositions: [
     { group, term: 3, positions: [{ consumerId: 2, subject: 'inbox', consumerSeq: 5, seq: index }] },
     undefined,

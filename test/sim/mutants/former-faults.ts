@@ -199,6 +199,11 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'a mirror whose time is ahead expires the later messages of its origin',
     'stream/stream-clock.ts',
     'config.mirror !== undefined',
+  ],
+  [
+    'the catalogue forgets a deletion while a holder is down',
+    'cluster/catalogue/catalogue-state.ts',
+    'holder !== node',
     'mutant(ID, $&, false)',
   ],
 ];

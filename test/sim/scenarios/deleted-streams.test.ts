@@ -1,5 +1,7 @@
 /** Tests that a deleted stream leaves nothing on a node that ends meanwhile, or that gets late messages about it. */
 import assert from 'node:assert/strict';
+import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
+import type { RunningNode } from '../../../src/node/assembly/planned-stop.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
@@ -7,6 +9,7 @@ import { api, streamInfo, tryApi } from '../clients/jetstream.ts';
 import { day } from '../disasters/day.ts';
 import { checkCensus } from '../epilogue/census.ts';
 import { holdsText } from '../machine/damage.ts';
+import { privateOf } from '../probed.ts';
 import { createStream, publishAll, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
@@ -132,6 +135,29 @@ scenario(
     const { name, far, client } = await createFarStream(stage);
     stage.world.network.cut(client.node.host, far.host);
     assert.match(await errorOfDeletion(client, name), RegExp(`10008.*is deleted, but its replicas on ${far.name} `));
+  },
+);
+
+scenario(
+  'the catalogue keeps a deletion for a node that is down, until that has dropped its copy',
+  { nodes: 3, inspected: {} },
+  async (stage) => {
+    const { world } = stage;
+    const { far, client } = await createFarStream(stage);
+    const { catalogue } = (privateOf(client.node.server!, '#node') as RunningNode).cluster;
+    assert.ok(catalogue instanceof CatalogueState);
+    const holders = async (): Promise<readonly string[]> => {
+      await world.sleep(5000);
+      return catalogue.undroppedStreams().flatMap((stream) => stream.holders);
+    };
+    await createStream(stage, 'OLD', { num_replicas: 3 }, client);
+    far.kill();
+    assert.ok(await api(client, 'STREAM.DELETE.OLD'));
+    assert.deepEqual(await holders(), [far.name]);
+    far.start();
+    await stage.healthy();
+    assert.deepEqual(await holders(), []);
+    assert.ok(far.logged.has('stream.left'));
   },
 );
 
