@@ -199,6 +199,7 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'a mirror whose time is ahead expires the later messages of its origin',
     'stream/stream-clock.ts',
     'config.mirror !== undefined',
+    'mutant(ID, $&, false)',
   ],
   [
     'the catalogue forgets a deletion while a holder is down',
