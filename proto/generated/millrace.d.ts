@@ -110,6 +110,37 @@ export namespace millrace {
         }
         type $Shape = millrace.Hello.$Properties;
     }
+    interface IRefusal extends millrace.Refusal.$Properties {
+    }
+    class Refusal {
+        constructor(properties?: millrace.Refusal.$Properties);
+        $unknowns?: Uint8Array[];
+        code: millrace.Refusal.Code;
+        message: string;
+        clusterId: string;
+        level: number;
+        static encode(message: millrace.Refusal.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Refusal & millrace.Refusal.$Shape;
+    }
+    namespace Refusal {
+        interface $Properties {
+            code?: (millrace.Refusal.Code|null);
+            message?: (string|null);
+            clusterId?: (string|null);
+            level?: (number|null);
+            $unknowns?: Uint8Array[];
+        }
+        type $Shape = millrace.Refusal.$Properties;
+        enum Code {
+            other = 0,
+            misconfigured = 1,
+            tooOld = 2,
+            belowLevel = 3,
+            anotherCluster = 4,
+            invitation = 5,
+            leftBehind = 6
+        }
+    }
     interface INodes extends millrace.Nodes.$Properties {
     }
     class Nodes {
@@ -1109,6 +1140,7 @@ export namespace millrace {
         constructor(properties?: millrace.Reply.$Properties);
         $unknowns?: Uint8Array[];
         id: number;
+        isClaimed: boolean;
         failed?: (string|null);
         refused?: (string|null);
         form?: (millrace.FormationReply.$Properties|null);
@@ -1141,6 +1173,7 @@ export namespace millrace {
     namespace Reply {
         interface $Properties {
             id?: (number|null);
+            isClaimed?: (boolean|null);
             failed?: (string|null);
             refused?: (string|null);
             form?: (millrace.FormationReply.$Properties|null);
@@ -1171,6 +1204,7 @@ export namespace millrace {
         }
         type $Shape = {
           id?: number|null;
+          isClaimed?: boolean|null;
           failed?: string|null;
           refused?: string|null;
           form?: millrace.FormationReply.$Shape|null;

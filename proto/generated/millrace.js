@@ -611,6 +611,129 @@ export const millrace = $root.millrace = (() => {
         };
         return Hello;
     })();
+    millrace.Refusal = (function() {
+        const Refusal = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+        Refusal.prototype.code = 0;
+        Refusal.prototype.message = "";
+        Refusal.prototype.clusterId = "";
+        Refusal.prototype.level = 0;
+        Refusal.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.code != null && $Object.hasOwnProperty.call(message, "code") && message.code !== 0)
+                writer.uint32(/* id 1, wireType 0 =*/8).int32(message.code);
+            if (message.message != null && $Object.hasOwnProperty.call(message, "message") && message.message !== "")
+                writer.uint32(/* id 2, wireType 2 =*/18).string(message.message);
+            if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                writer.uint32(/* id 3, wireType 2 =*/26).string(message.clusterId);
+            if (message.level != null && $Object.hasOwnProperty.call(message, "level") && message.level !== 0)
+                writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.level);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+        Refusal.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.millrace.Refusal();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.int32())
+                            message.code = value;
+                        else
+                            delete message.code;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.message = value;
+                        else
+                            delete message.message;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.clusterId = value;
+                        else
+                            delete message.clusterId;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.uint32())
+                            message.level = value;
+                        else
+                            delete message.level;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+        Refusal.Code = (function() {
+            const valuesById = $Object.create(null), values = $Object.create(valuesById);
+            values[valuesById[0] = "other"] = 0;
+            values[valuesById[1] = "misconfigured"] = 1;
+            values[valuesById[2] = "tooOld"] = 2;
+            values[valuesById[3] = "belowLevel"] = 3;
+            values[valuesById[4] = "anotherCluster"] = 4;
+            values[valuesById[5] = "invitation"] = 5;
+            values[valuesById[6] = "leftBehind"] = 6;
+            return values;
+        })();
+        return Refusal;
+    })();
     millrace.Nodes = (function() {
         const Nodes = function (properties) {
             this.nodes = [];
@@ -5389,6 +5512,7 @@ export const millrace = $root.millrace = (() => {
                         this[keys[i]] = properties[keys[i]];
         };
         Reply.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Reply.prototype.isClaimed = false;
         Reply.prototype.failed = null;
         Reply.prototype.refused = null;
         Reply.prototype.form = null;
@@ -5433,6 +5557,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 2, wireType 2 =*/18).string(message.failed);
             if (message.refused != null && $Object.hasOwnProperty.call(message, "refused"))
                 writer.uint32(/* id 3, wireType 2 =*/26).string(message.refused);
+            if (message.isClaimed != null && $Object.hasOwnProperty.call(message, "isClaimed") && message.isClaimed !== false)
+                writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isClaimed);
             if (message.form != null && $Object.hasOwnProperty.call(message, "form"))
                 $root.millrace.FormationReply.encode(message.form, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
             if (message.rescue != null && $Object.hasOwnProperty.call(message, "rescue"))
@@ -5518,6 +5644,15 @@ export const millrace = $root.millrace = (() => {
                             message.id = value;
                         else
                             delete message.id;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.isClaimed = value;
+                        else
+                            delete message.isClaimed;
                         continue;
                     }
                 case 2: {

@@ -75,6 +75,8 @@ const SAFE_TO_RETRY = {
   handingOver: true,
   /** Another node or a state of the cluster forbids the request at the moment. */
   refused: true,
+  /** Another rescue has claimed the node. */
+  claimed: true,
   /** Too many requests wait already. */
   overloaded: true,
   /** The other node is not connected, or doesn't offer the service. */

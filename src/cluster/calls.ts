@@ -23,10 +23,10 @@ export interface Request {
   readonly question: unknown;
 }
 
-/** `refused`: the call has certainly had no effect. */
+/** `refused`, `claimed`: the call has certainly had no effect. */
 export type Reply =
   | { readonly id: number; readonly outcome: 'done'; readonly answer: unknown }
-  | { readonly id: number; readonly outcome: 'failed' | 'refused'; readonly reason: string };
+  | { readonly id: number; readonly outcome: 'failed' | 'refused' | 'claimed'; readonly reason: string };
 
 /**
  * The functions of wire/call-frames.ts, passed in so that a single server doesn't load protobuf. The decoders return
@@ -173,7 +173,8 @@ export class Calls {
       send({ id, outcome: 'done', answer: await handler(question, from) });
     } catch (error) {
       reportIfBug(error);
-      const outcome = error instanceof UnavailableError && error.safeToRetry ? 'refused' : 'failed';
+      const isRefusal = error instanceof UnavailableError && error.safeToRetry;
+      const outcome = !isRefusal ? 'failed' : error.reason === 'claimed' ? 'claimed' : 'refused';
       const reason = error instanceof Error ? error.message : String(error);
       send({ id, outcome, reason: reason.slice(0, MAX_REASON_CHARS) });
     } finally {

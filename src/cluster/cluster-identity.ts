@@ -16,6 +16,7 @@
  * and told why, even if they still consider themselves a majority.
  */
 import type { NodeId } from '../base/brand.ts';
+import { LinkFailure } from './link-failures.ts';
 import type { Approach } from './links.ts';
 
 /** How a cluster with a new identity distinguishes its own nodes from those that it left behind. */
@@ -28,21 +29,13 @@ export interface Refounding {
   readonly survivors: readonly NodeId[];
 }
 
-const LEFT_BEHIND = /^the cluster (\S+) was founded anew without this node$/;
-
-/**
- * If a node was refused because its cluster continued without it, returns the old identity of that cluster; otherwise
- * undefined.
- */
-export function formerClusterId(reason: string): string | undefined {
-  return LEFT_BEHIND.exec(reason)?.[1];
-}
-
 /** First characters of the identity of a cluster that grew from a single server. No random identity has a hyphen. */
 export const GROWN = 'grown-';
-export const ANOTHER_CLUSTER = 'this node belongs to another cluster';
+const ANOTHER_CLUSTER = new LinkFailure('this node belongs to another cluster', { code: 'anotherCluster' });
 /** The refusal by which a grown cluster invites a node of another cluster. */
-export const INVITATION = `${ANOTHER_CLUSTER}, which grew from a single server`;
+export const INVITATION = new LinkFailure(`${ANOTHER_CLUSTER.message}, which grew from a single server`, {
+  code: 'invitation',
+});
 
 export interface ClusterIdentityOptions {
   /** Returns the identity of this node's own meta group; empty if it has none. */
@@ -85,21 +78,23 @@ export class ClusterIdentity {
    * Returns a reason to refuse a node with the identity `theirs` (empty if it has none), or undefined. If the node is
    * accepted, this node belongs to its cluster from now on.
    */
-  refusal(theirs: string, approach: Approach, node?: NodeId): string | undefined {
+  refusal(theirs: string, approach: Approach, node?: NodeId): LinkFailure | undefined {
     if (this.#refounding !== undefined && theirs !== '') {
       const { nextId, formerIds, survivors } = this.#refounding;
       if (theirs === nextId) return undefined;
       if (formerIds.includes(theirs)) {
         const isOurs = node !== undefined && survivors.includes(node) && theirs === formerIds.at(-1);
-        return isOurs ? undefined : `the cluster ${theirs} was founded anew without this node`;
+        const text = `the cluster ${theirs} was founded anew without this node`;
+        return isOurs ? undefined : new LinkFailure(text, { code: 'leftBehind', clusterId: theirs });
       }
     }
     const ours = this.#options.own() || this.#joined;
-    if (approach === 'memory' && theirs === '') return 'only a member of a cluster may remember this node';
+    if (approach === 'memory' && theirs === '')
+      return new LinkFailure('only a member of a cluster may remember this node');
     if (theirs === '' || theirs === ours) return undefined;
     if (this.#isBound() || this.#left.has(theirs)) return ANOTHER_CLUSTER;
     const mayJoin = approach === 'called' || (approach === 'route' && !this.#options.awaitsRoutes());
-    if (!mayJoin) return 'this node joins the cluster that its own routes lead to';
+    if (!mayJoin) return new LinkFailure('this node joins the cluster that its own routes lead to');
     this.#joined = theirs;
     return undefined;
   }

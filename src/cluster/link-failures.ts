@@ -1,4 +1,46 @@
-/** Turns the errors of a connection to another node into causes that an operator can act on. */
+/** Says why a link to another node has failed: by a code for nodes, and by a text that an operator can act on. */
+
+/** See `Refusal.Code` in proto/cluster.proto. */
+export type FailureCode =
+  | 'other'
+  | 'misconfigured'
+  | 'tooOld'
+  | 'belowLevel'
+  | 'anotherCluster'
+  | 'invitation'
+  | 'leftBehind';
+
+type Facts = { readonly [fact in 'code' | 'clusterId' | 'level']?: LinkFailure[fact] | undefined };
+
+/** A refusal by either node, or a fault of their connection. Nodes decide by its code, and never by its message. */
+export class LinkFailure extends Error {
+  readonly code: FailureCode;
+  /** With `leftBehind`: the identity that the cluster had before. */
+  readonly clusterId: string;
+  /** With `belowLevel`: the cluster's level. */
+  readonly level: number;
+
+  constructor(message: string, { code = 'other', clusterId = '', level = 0 }: Facts = {}) {
+    super(message);
+    this.code = code;
+    this.clusterId = clusterId;
+    this.level = level;
+  }
+
+  /** True if one of the two nodes needs an upgrade. */
+  get isTooOld(): boolean {
+    return this.code === 'tooOld' || this.code === 'belowLevel';
+  }
+
+  /** True if the other node runs, so that no rescue can help, and none is needed. */
+  get isMistake(): boolean {
+    return this.code === 'misconfigured' || this.isTooOld;
+  }
+}
+
+export function misconfigured(message: string): LinkFailure {
+  return new LinkFailure(message, { code: 'misconfigured' });
+}
 
 export const UNRESOLVED = 'the name does not resolve';
 
@@ -9,9 +51,7 @@ export interface OwnSide {
   readonly certificateFlaw: string | undefined;
 }
 
-const CAUSES: readonly (readonly [RegExp, string])[] = [
-  [/ECONNREFUSED/, 'the port is closed (connection refused)'],
-  [/ENOTFOUND|EAI_AGAIN|Name resolution failed/, UNRESOLVED],
+const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [
     /wrong version number|packet length too long/,
     'it answers without TLS: this is not its cluster port, or its cluster has no tls block',
@@ -31,26 +71,20 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
 const HUNG_UP =
   /ECONNRESET|EPIPE|Connection dropped|socket disconnected|alert|Last error: (null|Failed to connect|\.|$)/;
 const NOT_HTTP2 = /Protocol error|Session closed with error code|RST_STREAM with code 2/;
-/** Causes that show a running node, and a mistake in the configuration or the version of one side. */
-const MISTAKE = /certificate (is|has|lacks) |password is wrong|cluster\.name|not its cluster port|advertise/;
 
-/** `error`: as gRPC words it. A peer's own refusal stays as it is. */
-export function causeOf(error: string, { hasTls, certificateFlaw }: OwnSide): string {
-  const known = CAUSES.find(([pattern]) => pattern.test(error));
-  if (known !== undefined) return known[1];
+/** `error`: as gRPC words it. Undefined: it is none of the known faults of a connection. */
+export function causeOf(error: string, { hasTls, certificateFlaw }: OwnSide): LinkFailure | undefined {
+  if (error.includes('ECONNREFUSED')) return new LinkFailure('the port is closed (connection refused)');
+  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(error)) return new LinkFailure(UNRESOLVED);
+  const known = MISTAKES.find(([pattern]) => pattern.test(error));
+  if (known !== undefined) return misconfigured(known[1]);
   const names = /does not match certificate's altnames: (.*?)(?:\. Resolution note.*)?$/.exec(error)?.[1];
-  if (names !== undefined) return `its certificate is for other names: ${names}`;
+  if (names !== undefined) return misconfigured(`its certificate is for other names: ${names}`);
   const own = /Last error: (?:Error: )?(.*certificate .*?)(?:\. Resolution note.*)?$/.exec(error)?.[1];
-  if (own !== undefined && !HUNG_UP.test(own)) return own;
-  if (NOT_HTTP2.test(error)) return 'it speaks another protocol: this is not its cluster port';
-  if (!HUNG_UP.test(error)) return error;
-  if (certificateFlaw !== undefined) return `this node's certificate ${certificateFlaw}`;
-  return hasTls
-    ? "it has closed the connection, as it does if it stops, or doesn't trust this node's certificate"
-    : 'it has closed the connection, as it does if it stops, expects TLS, or listens for clients there';
-}
-
-/** True if no rescue can help against this cause, and none is needed. */
-export function isMistake(cause: string): boolean {
-  return MISTAKE.test(cause);
+  if (own !== undefined && !HUNG_UP.test(own)) return misconfigured(own);
+  if (NOT_HTTP2.test(error)) return misconfigured('it speaks another protocol: this is not its cluster port');
+  if (!HUNG_UP.test(error)) return undefined;
+  if (certificateFlaw !== undefined) return misconfigured(`this node's certificate ${certificateFlaw}`);
+  const also = hasTls ? "or doesn't trust this node's certificate" : 'expects TLS, or listens for clients there';
+  return new LinkFailure(`it has closed the connection, as it does if it stops, ${also}`);
 }

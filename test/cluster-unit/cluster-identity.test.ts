@@ -15,7 +15,7 @@ test('a member accepts nodes of its own cluster and nodes without one, but none 
   const { identity } = node({ own: 'A' });
   for (const approach of ['route', 'link', 'called', 'memory'] as const) {
     assert.equal(identity.refusal('A', approach), undefined, approach);
-    assert.match(identity.refusal('B', approach)!, /another cluster/, approach);
+    assert.match(identity.refusal('B', approach)!.message, /another cluster/, approach);
   }
   assert.equal(identity.refusal('', 'route'), undefined);
 });
@@ -23,12 +23,12 @@ test('a member accepts nodes of its own cluster and nodes without one, but none 
 test('a new node joins the cluster to which its own routes lead, even if another cluster contacts it first', () => {
   const { identity, connected } = node();
   for (const approach of ['memory', 'route', 'link'] as const) {
-    assert.match(identity.refusal('B', approach)!, /its own routes/, approach);
+    assert.match(identity.refusal('B', approach)!.message, /its own routes/, approach);
   }
   assert.equal(identity.refusal('A', 'called'), undefined);
   assert.equal(identity.refusal('A', 'link'), undefined);
   connected.push('A');
-  assert.match(identity.refusal('B', 'called')!, /another cluster/);
+  assert.match(identity.refusal('B', 'called')!.message, /another cluster/);
 });
 
 test('a new node without routes joins the first cluster whose routes name it, but not one that only remembers its address', () => {

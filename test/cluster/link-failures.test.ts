@@ -1,7 +1,7 @@
 /** The causes that a node names for a failed link. set-up-mistakes.nightly.test.ts provokes them in real processes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { causeOf, isMistake } from '../../src/cluster/link-failures.ts';
+import { causeOf } from '../../src/cluster/link-failures.ts';
 
 const OWN = { hasTls: true, certificateFlaw: undefined };
 const failed = (error: string): string => `No connection established. Last error: ${error}`;
@@ -16,9 +16,9 @@ test('an error that shows a running node with a wrong configuration counts as a 
     ['wrong version number', /answers without TLS/],
     ['Protocol error', /not its cluster port/],
   ] as const) {
-    const cause = causeOf(failed(error), OWN);
-    assert.match(cause, expected);
-    assert.ok(isMistake(cause), cause);
+    const cause = causeOf(failed(error), OWN)!;
+    assert.match(cause.message, expected);
+    assert.ok(cause.isMistake, cause.message);
   }
 });
 
@@ -28,14 +28,14 @@ test('an error that a stopped node also causes does not count as a mistake', () 
     ['getaddrinfo ENOTFOUND n2', /the name does not resolve/],
     ['read ECONNRESET', /it has closed the connection/],
   ] as const) {
-    const cause = causeOf(failed(error), OWN);
-    assert.match(cause, expected);
-    assert.ok(!isMistake(cause), cause);
+    const cause = causeOf(failed(error), OWN)!;
+    assert.match(cause.message, expected);
+    assert.ok(!cause.isMistake, cause.message);
   }
 });
 
 test("if a peer hangs up, a flaw of this node's own certificate is named as the cause", () => {
-  const cause = causeOf(failed('read ECONNRESET'), { hasTls: true, certificateFlaw: 'lacks clientAuth' });
-  assert.equal(cause, "this node's certificate lacks clientAuth");
-  assert.ok(isMistake(cause));
+  const cause = causeOf(failed('read ECONNRESET'), { hasTls: true, certificateFlaw: 'lacks clientAuth' })!;
+  assert.equal(cause.message, "this node's certificate lacks clientAuth");
+  assert.ok(cause.isMistake);
 });

@@ -7,10 +7,9 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { LEADERLESS_MS } from '../../base/time-limits.ts';
 import { type GroupId, META_GROUP, type RaftHost } from '../../raft/index.ts';
-import { isMistake } from '../link-failures.ts';
+import type { LinkFailure } from '../link-failures.ts';
 import type { MetaJoiner } from '../meta/meta-joiner.ts';
 import { FIRST_ELECTION_MS, RESCUE_AFTER_MS, RESCUE_WATCH_MS, SURVEY_AGAIN_MS } from '../time-limits.ts';
-import { isTooOld } from '../wire/versions.ts';
 import { adviceFor, COMMAND, isBeingFounded, KEEPS_READING } from './advice.ts';
 import { RescueObstacle } from './losses.ts';
 import { mayRescueItself, type Situation } from './situation.ts';
@@ -28,7 +27,7 @@ export interface RescueWatchOptions {
   /** See `PeerOptions.hasOperator`. */
   readonly hasOperator: () => boolean;
   /** See `KnownNodes.obstacles`. */
-  readonly obstacles: () => readonly string[];
+  readonly obstacles: () => readonly LinkFailure[];
   readonly tick: () => void;
   /** Returns a text that changes whenever a node connects, disconnects or restarts. */
   readonly processes: () => string;
@@ -93,13 +92,14 @@ export class RescueWatch {
     if (advice === undefined && group !== META_GROUP) return undefined;
     const obstacles = this.#options.obstacles().slice(0, MAX_OBSTACLES);
     // Such a node runs, and has its data.
-    const mistakes = obstacles.filter(isMistake);
-    if (missing === undefined && mistakes.length > 0) return `other nodes can't be reached (${mistakes.join('; ')})`;
-    return advice !== undefined && obstacles.length > 0 ? `${advice}; ${obstacles.join('; ')}` : advice;
+    const mistakes = obstacles.filter(({ isMistake }) => isMistake);
+    const listed = (failures: LinkFailure[]): string => failures.map(({ message }) => message).join('; ');
+    if (missing === undefined && mistakes.length > 0) return `other nodes can't be reached (${listed(mistakes)})`;
+    return advice !== undefined && obstacles.length > 0 ? `${advice}; ${listed(obstacles)}` : advice;
   }
 
   get needsOperator(): boolean {
-    return this.#needsOperator && !this.#options.obstacles().some(isTooOld);
+    return this.#needsOperator && !this.#options.obstacles().some(({ isTooOld }) => isTooOld);
   }
 
   #tick(): void {

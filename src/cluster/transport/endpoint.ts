@@ -2,6 +2,7 @@
  * The interface through which a node's links use the network: calls and streams, over gRPC between processes or
  * simulated within one. Each stream carries packets from the node that was called to the caller.
  */
+import { type LinkFailure, misconfigured } from '../link-failures.ts';
 import type { Description } from '../links.ts';
 import type { PeerTlsOptions } from '../options.ts';
 import { decodeHello, type Hello } from '../wire/link-frames.ts';
@@ -13,7 +14,7 @@ export const MAX_FRAME_BYTES = 88 * 1024 * 1024;
 export interface Outlet {
   write(packet: Buffer, written: () => void): void;
   /** Ends the stream and sends `reason` to the peer. `ended` is not called afterwards. */
-  end(reason: string): void;
+  end(reason: LinkFailure): void;
 }
 
 /**
@@ -35,7 +36,7 @@ export interface Acceptance {
   ended(): void;
 }
 
-/** Handles requests of peers. `greeted` and `attached` throw a `Refusal` to refuse the peer. */
+/** Handles requests of peers. `greeted` and `attached` throw a `LinkFailure` to refuse the peer, which receives it. */
 export interface EndpointHandler {
   greeted(hello: Hello, remoteHost: string): Buffer;
   attached(hello: Hello, remoteHost: string): Acceptance;
@@ -43,16 +44,11 @@ export interface EndpointHandler {
   refused?(reason: string, remoteHost: string): void;
 }
 
-/** Refuses a peer, which receives the message. */
-export class Refusal extends Error {
-  override readonly name = 'Refusal';
-}
-
 /** Events of a stream that this node opened: `welcomed` first and once, then `packet` repeatedly, `ended` last. */
 export interface IntakeEvents {
   welcomed(by: Description): void;
   packet(packet: Buffer): void;
-  ended(reason: string): void;
+  ended(reason: LinkFailure): void;
 }
 
 export interface Endpoint {
@@ -74,10 +70,10 @@ export interface Endpoint {
   reloadTls(tls: PeerTlsOptions): void;
 }
 
-/** Decodes a peer's greeting. @throws {Refusal} if it is invalid, which `handler` learns as well */
+/** Decodes a peer's greeting. @throws {LinkFailure} if it is invalid, which `handler` learns as well */
 export function helloOf(bytes: Buffer, remoteHost: string, handler: EndpointHandler): Hello {
   const hello = decodeHello(bytes);
   if (typeof hello !== 'string') return hello;
   handler.refused?.(hello, remoteHost);
-  throw new Refusal(hello);
+  throw misconfigured(hello);
 }

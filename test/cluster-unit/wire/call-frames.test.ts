@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import type { CallName } from '../../../src/cluster/index.ts';
 import { decodeReply, decodeRequest, encodeReply } from '../../../src/cluster/wire/call-frames.ts';
 import { millrace } from '../../../src/cluster/wire/coding.ts';
-import { isMistake } from '../../../src/cluster/link-failures.ts';
 import { PROTOCOL_VERSION, protocolMismatch } from '../../../src/cluster/wire/versions.ts';
 import fc from '../../harness/properties.ts';
 import { LAST_RELEASE, RELEASES } from '../../harness/releases.ts';
@@ -100,7 +99,18 @@ test('a call of a later version is recognised as unknown', () => {
 test('the handshake accepts the last release and the next one, and refuses all others', () => {
   const mismatch = (version: string, protocol: number, oldestProtocol = protocol): string | undefined => {
     const from = { ...describe('n2', ''), version };
-    return protocolMismatch({ protocol, oldestProtocol, from, cluster: '', secret: '', to: '', link: 0, session: 1 });
+    const refusal = protocolMismatch({
+      protocol,
+      oldestProtocol,
+      from,
+      cluster: '',
+      secret: '',
+      to: '',
+      link: 0,
+      session: 1,
+    });
+    assert.notEqual(refusal?.isMistake, false, 'no rescue is advised');
+    return refusal?.message;
   };
   assert.equal(mismatch(`${LAST_RELEASE.version}+1a2b3c4d`, LAST_RELEASE.protocol), undefined);
   assert.equal(mismatch('1.0.0', PROTOCOL_VERSION + 1, PROTOCOL_VERSION), undefined);
@@ -108,6 +118,5 @@ test('the handshake accepts the last release and the next one, and refuses all o
   for (const { version, protocol } of RELEASES.slice(0, -1)) {
     const reason = mismatch(version, protocol)!;
     assert.match(reason, new RegExp(`^n2 advertises version ${version}, which is too old.*: stop all nodes`));
-    assert.ok(isMistake(reason), 'no rescue is advised');
   }
 });

@@ -2,6 +2,7 @@
  * Stands in for gRPC on the simulated network: each call is a connection, on which each message begins with a tag. As
  * with HTTP/2, the caller sends its request only when the other process has said that it is ready.
  */
+import { LinkFailure } from '../../../src/cluster/link-failures.ts';
 import type { Description } from '../../../src/cluster/links.ts';
 import {
   type Endpoint,
@@ -9,13 +10,14 @@ import {
   helloOf,
   type Intake,
   type IntakeEvents,
-  Refusal,
 } from '../../../src/cluster/transport/endpoint.ts';
 import { GREET_TIMEOUT_MS } from '../../../src/cluster/time-limits.ts';
 import {
   decodeDescription,
+  decodeFailure,
   decodeNodes,
   encodeDescription,
+  encodeFailure,
   encodeHello,
   type Hello,
 } from '../../../src/cluster/wire/link-frames.ts';
@@ -60,7 +62,7 @@ export class SimulatedEndpoint implements Endpoint {
     return new Promise((resolve, reject) => {
       const timeout = this.#process.after(GREET_TIMEOUT_MS, () => {
         call.cancel();
-        reject(new Error('Cancelled on client'));
+        reject(new LinkFailure('Cancelled on client'));
       });
       const call = this.#call(address, tagged(TAG.greet, encodeHello(hello)), {
         message: (_tag, body) => {
@@ -68,7 +70,7 @@ export class SimulatedEndpoint implements Endpoint {
         },
         ended: (reason) => {
           timeout.cancel();
-          reject(new Error(reason));
+          reject(reason);
         },
       });
     });
@@ -98,20 +100,22 @@ export class SimulatedEndpoint implements Endpoint {
   #call(
     address: string,
     request: Buffer,
-    on: { message(tag: number, body: Buffer): void; ended(reason: string): void },
+    on: { message(tag: number, body: Buffer): void; ended(reason: LinkFailure): void },
   ): Intake {
     const socket = this.#network.connect(this.#process, address);
-    const ended = (reason = 'Connection dropped'): void => {
+    const ended = (reason: LinkFailure): void => {
       socket.close();
       on.ended(reason);
     };
     socket.events = {
       data: (message) => {
         if (message[0] === TAG.ready) socket.write(request);
-        else if (message[0] === TAG.status) ended(message.toString('utf8', 1));
+        else if (message[0] === TAG.status) ended(decodeFailure(message.subarray(1))!);
         else on.message(message[0]!, message.subarray(1));
       },
-      ended,
+      ended: (reason = 'Connection dropped') => {
+        ended(new LinkFailure(reason));
+      },
     };
     const pause = (isPaused: boolean): void => {
       if (isPaused) socket.pause();
@@ -121,15 +125,15 @@ export class SimulatedEndpoint implements Endpoint {
   }
 
   #serve(socket: Socket, request: Buffer, handler: EndpointHandler): void {
-    const end = (reason: string): void => {
-      socket.write(tagged(TAG.status, Buffer.from(reason)));
+    const end = (reason: LinkFailure): void => {
+      socket.write(tagged(TAG.status, encodeFailure(reason)));
       this.#close(socket);
     };
     try {
       const hello = helloOf(request.subarray(1), socket.peer.host, handler);
       if (request[0] === TAG.greet) {
         socket.write(tagged(TAG.answer, handler.greeted(hello, socket.peer.host)));
-        end('answered');
+        end(new LinkFailure('answered'));
         return;
       }
       const accepted = handler.attached(hello, socket.peer.host);
@@ -148,8 +152,8 @@ export class SimulatedEndpoint implements Endpoint {
         end,
       });
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      end(error.message);
+      if (!(error instanceof LinkFailure)) throw error;
+      end(error);
     }
   }
 

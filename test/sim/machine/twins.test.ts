@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { exists, replaceDurably } from '../../../src/base/files/durable-files.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { type Runtime, SystemRuntime } from '../../../src/base/runtime.ts';
-import { type Endpoint, type Outlet, Refusal } from '../../../src/cluster/transport/endpoint.ts';
+import { LinkFailure } from '../../../src/cluster/link-failures.ts';
+import type { Endpoint, Outlet } from '../../../src/cluster/transport/endpoint.ts';
 import { GrpcEndpoint } from '../../../src/cluster/transport/grpc-endpoint.ts';
 import { encodeNodes, type Hello } from '../../../src/cluster/wire/link-frames.ts';
 import { type StoreDevices, systemDevices } from '../../../src/storage/index.ts';
@@ -222,7 +223,7 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
   const port = await called.listen(host, adapters.port, {
     greeted: () => encodeNodes([describe('n1', '')]),
     attached: ({ secret }) => {
-      if (secret !== 'right') throw new Refusal('refused');
+      if (secret !== 'right') throw new LinkFailure('refused', { code: 'leftBehind', clusterId: 'A', level: 7 });
       return { welcome: describe('n1', ''), open: (opened) => (outlet = opened), ended: () => events.push('left') };
     },
   });
@@ -240,17 +241,17 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
     caller.attach(`${host}:${port}`, hello(secret), {
       welcomed: ({ node }) => events.push(`welcomed by ${node}`),
       packet: (packet) => events.push(packet.toString()),
-      ended: (reason) => events.push(`ended: ${reason}`),
+      ended: ({ message, code, clusterId, level }) => events.push(`ended: ${[message, code, clusterId, level].join()}`),
     });
   try {
     assert.equal((await caller.greet(`${host}:${port}`, hello('')))[0]?.node, 'n1');
     attach('wrong');
-    await heard('ended: refused');
+    await heard('ended: refused,leftBehind,A,7');
     attach('right');
     await heard('welcomed by n1');
     for (const text of ['one', 'two']) outlet!.write(Buffer.from(text), () => undefined);
-    outlet!.end('enough');
-    await heard('one', 'two', 'ended: enough');
+    outlet!.end(new LinkFailure('enough', { code: 'tooOld' }));
+    await heard('one', 'two', 'ended: enough,tooOld,,0');
     const intake = attach('right');
     await heard('welcomed by n1');
     intake.pause(true);

@@ -26,6 +26,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, held !== undefined)',
   ],
   [
+    'a refusal between nodes arrives without its code',
+    'cluster/wire/link-frames.ts',
+    'code: known',
+    "code: mutant(ID, known, 'other')",
+  ],
+  [
     'a leader that stalls twice trusts its second confirmation',
     'consumer/leader/delivery-scheduler.ts',
     ': hasStalled',
