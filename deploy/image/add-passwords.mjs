@@ -1,6 +1,5 @@
 // Usage: node add-passwords.mjs NAMESPACE SECRET KEY...
 // Gives a Kubernetes Secret a random password for each key that it lacks, as the service account of this pod.
-// With NODE_LABELS, it also decides the key `optional`: 1 if such pods are running, which then have no password.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -30,17 +29,9 @@ async function call(method, resource, body) {
   return answer;
 }
 
-/** A pod that needs the password stays pending until it exists. */
-async function hasRunningNodes(labels) {
-  const { items } = await call('GET', `pods?labelSelector=${encodeURIComponent(labels)}`);
-  return items.some(({ status }) => status.phase !== 'Pending');
-}
-
 const { data = {}, metadata } = await call('GET', `secrets/${name}`);
 const missing = keys.filter((key) => !data[key]);
 const stringData = Object.fromEntries(missing.map((key) => [key, randomBytes(24).toString('hex')]));
-const labels = process.env.NODE_LABELS;
-if (labels && !data.optional) stringData.optional = (await hasRunningNodes(labels)) ? '1' : '0';
 if (Object.keys(stringData).length > 0) {
   // With the version, Kubernetes refuses the patch if another job has added passwords meanwhile.
   await call('PATCH', `secrets/${name}`, { metadata: { resourceVersion: metadata.resourceVersion }, stringData });

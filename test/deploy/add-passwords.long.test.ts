@@ -14,18 +14,13 @@ import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 test(
-  'the job adds only the passwords that are missing, makes them optional beside running nodes, and fails if it is refused',
+  'the job adds only the passwords that are missing, and fails if it is refused',
   { skip: needsOpenssl },
   async (t) => {
     const authority = new Authority();
     const { certificate: cert, key } = authority.issue();
     const data: Record<string, string> = { app: 'kept' };
-    let phases: string[] = [];
     const api = createServer({ cert, key }, (request, response) => {
-      if (request.url === '/api/v1/namespaces/queues/pods?labelSelector=app%3Dmillrace') {
-        response.end(JSON.stringify({ items: phases.map((phase) => ({ status: { phase } })) }));
-        return;
-      }
       if (request.url !== '/api/v1/namespaces/queues/secrets/users' || request.headers.authorization !== 'Bearer own') {
         response.writeHead(403).end('{"message":"forbidden"}');
         return;
@@ -50,8 +45,8 @@ test(
       KUBERNETES_SERVICE_PORT: String((api.address() as AddressInfo).port),
     };
     const script = join(ROOT, 'deploy', 'image', 'add-passwords.mjs');
-    const run = (secret: string, more = {}) =>
-      promisify(execFile)(process.execPath, [script, 'queues', secret, 'app', 'admin'], { env: { ...env, ...more } });
+    const run = (secret: string) =>
+      promisify(execFile)(process.execPath, [script, 'queues', secret, 'app', 'admin'], { env });
 
     await run('users');
     const first = { ...data };
@@ -60,15 +55,5 @@ test(
     await run('users');
     assert.deepEqual(data, first);
     await assert.rejects(run('other'), /GET of secrets\/other failed: forbidden/);
-
-    const optionalBeside = async (...pods: string[]): Promise<string | undefined> => {
-      phases = pods;
-      await run('users', { NODE_LABELS: 'app=millrace' });
-      return data['optional'];
-    };
-    assert.equal(await optionalBeside('Pending', 'Pending'), '0');
-    assert.equal(await optionalBeside('Running'), '0', 'the decision is kept');
-    delete data['optional'];
-    assert.equal(await optionalBeside('Running', 'Pending'), '1');
   },
 );

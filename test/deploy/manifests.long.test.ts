@@ -227,19 +227,10 @@ for (const rendered of allRendered()) {
     test('the cluster port is protected, by a generated password if by nothing else', { skip: needsOpenssl }, () => {
       const { cluster } = optionsOf(rendered);
       assert.ok(cluster === undefined || !isUnprotected(cluster));
-      const containers = rendered.pods().flatMap(({ template }) => template.spec.containers);
-      const labels = containers.map(environment).flatMap(({ NODE_LABELS }) => NODE_LABELS ?? []);
-      const selector = Object.entries(selectorOf('StatefulSet', rendered.servers.owner.spec)!).map((pair) =>
-        pair.join('='),
-      );
       const isGenerated = ['k8s-base', 'helm-defaults'].includes(rendered.name);
       assert.equal(
         'MILLRACE_CLUSTER_PASSWORD' in environment(rendered.servers.template.spec.containers[0]!),
         isGenerated,
-      );
-      assert.deepEqual(
-        labels.map((each) => each.split(',').sort()),
-        isGenerated ? [selector.sort()] : [],
       );
     });
 

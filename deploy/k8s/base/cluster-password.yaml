@@ -1,5 +1,4 @@
-# The password between the nodes. A job generates it once, and the pods wait for that. If nodes were running before, it
-# also sets the key `optional`, so that they can be replaced one at a time. docs/kubernetes.md says how to end that.
+# The password between the nodes. A job generates it once, and the pods wait for that.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -20,7 +19,6 @@ metadata:
   labels: { app: millrace-password }
 rules:
   - { apiGroups: [''], resources: [secrets], resourceNames: [millrace-cluster], verbs: [get, patch] }
-  - { apiGroups: [''], resources: [pods], verbs: [list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -60,7 +58,6 @@ spec:
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - { name: NODE_LABELS, value: app=millrace }
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 128Mi }

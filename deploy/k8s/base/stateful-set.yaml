@@ -52,8 +52,6 @@ spec:
             - { name: MILLRACE_SYSTEM_PASSWORD_FILE, value: /run/millrace/system-password }
             - name: MILLRACE_CLUSTER_PASSWORD
               valueFrom: { secretKeyRef: { name: millrace-cluster, key: password } }
-            - name: MILLRACE_CLUSTER_PASSWORD_OPTIONAL
-              valueFrom: { secretKeyRef: { name: millrace-cluster, key: optional, optional: true } }
           ports:
             - { name: client, containerPort: 4222 }
             - { name: cluster, containerPort: 6222 }

@@ -19,4 +19,3 @@ patches:
               - name: millrace
                 env:
                   - { name: MILLRACE_CLUSTER_PASSWORD, $patch: delete }
-                  - { name: MILLRACE_CLUSTER_PASSWORD_OPTIONAL, $patch: delete }

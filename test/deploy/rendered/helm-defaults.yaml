@@ -158,7 +158,6 @@ metadata:
     helm.sh/chart: millrace-0.12.0
 rules:
   - { apiGroups: [''], resources: [secrets], resourceNames: [millrace-cluster], verbs: [get, patch] }
-  - { apiGroups: [''], resources: [pods], verbs: [list] }
 ---
 # Source: millrace/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -292,12 +291,6 @@ spec:
             secretKeyRef:
               key: password
               name: millrace-cluster
-        - name: MILLRACE_CLUSTER_PASSWORD_OPTIONAL
-          valueFrom:
-            secretKeyRef:
-              key: optional
-              name: millrace-cluster
-              optional: true
         image: millrace:0.12.0
         lifecycle:
           preStop:
@@ -473,9 +466,6 @@ spec:
           
           image: millrace:0.12.0
           command: ["node","/app/image/add-passwords.mjs","queues","millrace-cluster","password"]
-          env:
-            - name: NODE_LABELS
-              value: "app.kubernetes.io/name=millrace,app.kubernetes.io/instance=millrace,app.kubernetes.io/component=nats"
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 128Mi }

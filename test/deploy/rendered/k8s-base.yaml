@@ -21,12 +21,6 @@ rules:
   verbs:
   - get
   - patch
-- apiGroups:
-  - ""
-  resources:
-  - pods
-  verbs:
-  - list
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -173,12 +167,6 @@ spec:
             secretKeyRef:
               key: password
               name: millrace-cluster
-        - name: MILLRACE_CLUSTER_PASSWORD_OPTIONAL
-          valueFrom:
-            secretKeyRef:
-              key: optional
-              name: millrace-cluster
-              optional: true
         image: millrace:0.12.0
         lifecycle:
           preStop:
@@ -357,8 +345,6 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        - name: NODE_LABELS
-          value: app=millrace
         image: millrace:0.12.0
         name: password
         resources:

@@ -76,8 +76,6 @@ env:
   {{- if include "millrace.addsClusterPassword" . }}
   - name: MILLRACE_CLUSTER_PASSWORD
     valueFrom: { secretKeyRef: { name: {{ include "millrace.clusterSecretName" . }}, key: password } }
-  - name: MILLRACE_CLUSTER_PASSWORD_OPTIONAL
-    valueFrom: { secretKeyRef: { name: {{ include "millrace.clusterSecretName" . }}, key: optional, optional: true } }
   {{- end }}
   {{- if include "millrace.usesTls" (dict "root" . "of" $config.nats "name" "nats") }}
   - name: NATS_URL

@@ -3,13 +3,6 @@ The Secret with the passwords, which must never change by themselves. Helm keeps
 `helm template` can't look, so it renders an empty Secret, and a job that adds the missing passwords.
 With `access`, it has those of the users and the nodes. Otherwise it has only the nodes', if they need one.
 */}}
-{{- define "millrace.isClusterPasswordOptional" -}}
-{{- $namespace := default .Release.Namespace .Values.namespaceOverride }}
-{{- $kept := dig "data" "optional" "" (lookup "v1" "Secret" $namespace (include "millrace.clusterSecretName" .)) | b64dec }}
-{{- /* Nodes that were there before the password must link with the new ones until they are replaced. */}}
-{{- $hadNodes := or .Release.IsUpgrade (lookup "apps/v1" "StatefulSet" $namespace (include "millrace.statefulSetName" .)) }}
-{{- default (ternary "0" "1" (empty $hadNodes)) $kept }}
-{{- end }}
 {{- $isForUsers := not (empty (and .Values.access.enabled (not .Values.access.existingSecret))) }}
 {{- if or $isForUsers (include "millrace.addsClusterPassword" .) }}
 {{- $name := include (ternary "millrace.accessSecretName" "millrace.clusterSecretName" $isForUsers) . }}
@@ -30,9 +23,6 @@ data:
   {{- range $key := $keys }}
   {{ $key }}: {{ default (randAlphaNum 32 | b64enc) (get $kept $key) | quote }}
   {{- end }}
-  {{- if not $isForUsers }}
-  optional: {{ include "millrace.isClusterPasswordOptional" . | b64enc | quote }}
-  {{- end }}
 {{- else }}
 {{- $job := printf "%s-passwords" (include "millrace.fullname" .) }}
 {{- $metadata := include "millrace.metadata" (dict "root" . "name" $job) }}
@@ -48,9 +38,6 @@ metadata:
   {{- $metadata | nindent 2 }}
 rules:
   - { apiGroups: [''], resources: [secrets], resourceNames: [{{ $name }}], verbs: [get, patch] }
-  {{- if not $isForUsers }}
-  - { apiGroups: [''], resources: [pods], verbs: [list] }
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -80,11 +67,6 @@ spec:
         - name: passwords
           {{- include "millrace.image" (dict "root" . "image" .Values.container.image) | nindent 10 }}
           command: {{ concat (list "node" "/app/image/add-passwords.mjs" $namespace $name) $keys | toJson }}
-          {{- if not $isForUsers }}
-          env:
-            - name: NODE_LABELS
-              value: {{ include "millrace.selectorLabels" . | replace ": " "=" | replace "\n" "," | quote }}
-          {{- end }}
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 128Mi }

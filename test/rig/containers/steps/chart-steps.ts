@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import type { Checkout } from '../checkout.ts';
 import { OWN, type Kubernetes } from '../kubernetes.ts';
 import type { Step } from '../step.ts';
-import { assertOpenPorts, checkUpgrade, requirePassword } from './upgrade.ts';
+import { assertClosedPorts, checkUpgrade } from './upgrade.ts';
 
 const SIZE = { replicas: 3, messages: 100 };
 
 const helmInstall = (checkout: Checkout): Promise<string> => checkout.follow('kubernetes', 'Install', 'helm install');
 const install = async (cluster: Kubernetes): Promise<void> => {
   await cluster.install('chart', OWN, () => helmInstall(cluster.current));
-  await assertOpenPorts(cluster, false);
+  await assertClosedPorts(cluster);
 };
 const follow = (cluster: Kubernetes, words: string): Promise<string> =>
   cluster.current.follow('kubernetes', 'The chart', words);
@@ -64,10 +64,9 @@ export const CHART_STEPS: readonly Step<Kubernetes>[] = [
     async run(cluster) {
       await cluster.install(undefined, OWN, () => helmInstall(cluster.previous));
       const figures = await checkUpgrade(cluster, () => follow(cluster, 'reuse-values\n'));
-      const required = await requirePassword(cluster);
       assert.match(await cluster.current.sh('helm test millrace'), /Phase: +Succeeded/);
       cluster.offer('chart');
-      return `${figures}; ${required}`;
+      return figures;
     },
   },
   {
@@ -77,7 +76,7 @@ export const CHART_STEPS: readonly Step<Kubernetes>[] = [
       const apply = (checkout: Checkout): Promise<string> =>
         checkout.sh(`helm template millrace deploy/helm/millrace --namespace ${OWN} --skip-tests | kubectl apply -f -`);
       await cluster.install(undefined, OWN, () => apply(cluster.previous));
-      return `${await checkUpgrade(cluster, () => apply(cluster.current))}; ${await requirePassword(cluster)}`;
+      return checkUpgrade(cluster, () => apply(cluster.current));
     },
   },
   {

@@ -4,7 +4,7 @@ import type { Checkout } from '../checkout.ts';
 import { OWN, type Kubernetes } from '../kubernetes.ts';
 import { until } from '../shell.ts';
 import type { Step } from '../step.ts';
-import { assertOpenPorts, checkUpgrade, requirePassword } from './upgrade.ts';
+import { assertClosedPorts, checkUpgrade } from './upgrade.ts';
 
 const apply = (checkout: Checkout): Promise<string> => checkout.follow('kubernetes', 'Install', 'millrace.yaml');
 const install = (cluster: Kubernetes): Promise<void> => cluster.install('plain', OWN, () => apply(cluster.current));
@@ -31,10 +31,10 @@ export const MANIFEST_STEPS: readonly Step<Kubernetes>[] = [
   },
   {
     name: 'plain-upgrade',
-    summary: 'millrace.yaml of the last release is upgraded with its data, and gains a cluster password',
+    summary: 'millrace.yaml of the last release is upgraded with its data',
     async run(cluster) {
       await cluster.install(undefined, OWN, () => apply(cluster.previous));
-      return `${await checkUpgrade(cluster, () => apply(cluster.current))}; ${await requirePassword(cluster)}`;
+      return checkUpgrade(cluster, () => apply(cluster.current));
     },
   },
   {
@@ -42,7 +42,7 @@ export const MANIFEST_STEPS: readonly Step<Kubernetes>[] = [
     summary: 'a new cluster survives floods at the memory limit of millrace.yaml',
     async run(cluster) {
       await install(cluster);
-      await assertOpenPorts(cluster, false);
+      await assertClosedPorts(cluster);
       const figures = await cluster.client.floods(await cluster.target(), 3);
       await cluster.settled();
       return figures;

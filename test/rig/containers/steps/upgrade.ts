@@ -13,23 +13,14 @@ export async function checkUpgrade(cluster: Kubernetes, upgrade: () => Promise<u
   const servers = await cluster.millrace('server ls 3 --wait 3s');
   assert.equal(servers.split(` ${cluster.current.version}+`).length - 1, 3, servers);
   await cluster.millrace('server verify');
+  await assertClosedPorts(cluster);
   return figures;
 }
 
-/** Checks by the nodes' logs whether their cluster ports accept nodes without a password. */
-export async function assertOpenPorts(cluster: Kubernetes, expected: boolean): Promise<void> {
+/** Checks by the nodes' logs that their cluster ports accept no node without a password. */
+export async function assertClosedPorts(cluster: Kubernetes): Promise<void> {
   for (const { metadata } of await cluster.pods()) {
     const log = await cluster.kubectl(`logs ${metadata.name} --all-containers`);
-    assert.equal(log.includes('Anybody who reaches the cluster port'), expected, metadata.name);
+    assert.ok(!log.includes('Anybody who reaches the cluster port'), metadata.name);
   }
-}
-
-/** After an upgrade, the generated password is optional. Has the nodes require it, under load. */
-export async function requirePassword(cluster: Kubernetes): Promise<string> {
-  await assertOpenPorts(cluster, true);
-  const figures = await cluster.underLoad('planned', () =>
-    cluster.current.follow('kubernetes', 'The password between nodes', 'patch secret'),
-  );
-  await assertOpenPorts(cluster, false);
-  return `requiring the password: ${figures}`;
 }
