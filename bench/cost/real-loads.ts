@@ -33,10 +33,19 @@ export const frames: Load = async (use) => {
     attached: () => ({ welcome: describe('n1', ''), open, ended: () => undefined }),
   });
   let arrived = (): boolean => true;
-  const hello = { protocol: 2, oldestProtocol: 2, cluster: '', secret: '', to: '', link: 0, session: 1 };
+  const hello = {
+    from: describe('n2', ''),
+    protocol: 2,
+    oldestProtocol: 2,
+    cluster: '',
+    secret: '',
+    to: '',
+    link: 0,
+    session: 1,
+  };
   const intake = receiver!.attach(
     `${listen.host}:${port}`,
-    { ...hello, from: describe('n2', '') },
+    { hello, prove: () => hello },
     { welcomed: () => undefined, packet: (packet) => decodePacket(packet, arrived), ended: () => undefined },
   );
   const outlet = await opened;

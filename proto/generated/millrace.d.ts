@@ -44,6 +44,7 @@ export namespace millrace {
         stopping: boolean;
         hasStoppedReplica: boolean;
         tellsTime: boolean;
+        proof: string;
         static encode(message: millrace.Description.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Description & millrace.Description.$Shape;
     }
@@ -72,6 +73,7 @@ export namespace millrace {
             stopping?: (boolean|null);
             hasStoppedReplica?: (boolean|null);
             tellsTime?: (boolean|null);
+            proof?: (string|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Description.$Properties;
@@ -91,6 +93,8 @@ export namespace millrace {
         session: number;
         calledAs: string[];
         optionalSecret: string;
+        challenge: string;
+        proof: string;
         static encode(message: millrace.Hello.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Hello & millrace.Hello.$Shape;
     }
@@ -106,6 +110,8 @@ export namespace millrace {
             session?: (number|null);
             calledAs?: (string[]|null);
             optionalSecret?: (string|null);
+            challenge?: (string|null);
+            proof?: (string|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Hello.$Properties;
@@ -119,6 +125,8 @@ export namespace millrace {
         message: string;
         clusterId: string;
         level: number;
+        challenge: string;
+        proof: string;
         static encode(message: millrace.Refusal.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Refusal & millrace.Refusal.$Shape;
     }
@@ -128,6 +136,8 @@ export namespace millrace {
             message?: (string|null);
             clusterId?: (string|null);
             level?: (number|null);
+            challenge?: (string|null);
+            proof?: (string|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.Refusal.$Properties;
@@ -138,7 +148,8 @@ export namespace millrace {
             belowLevel = 3,
             anotherCluster = 4,
             invitation = 5,
-            leftBehind = 6
+            leftBehind = 6,
+            challenge = 7
         }
     }
     interface INodes extends millrace.Nodes.$Properties {

@@ -105,6 +105,7 @@ export const millrace = $root.millrace = (() => {
         Description.prototype.stopping = false;
         Description.prototype.hasStoppedReplica = false;
         Description.prototype.tellsTime = false;
+        Description.prototype.proof = "";
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -184,6 +185,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 22, wireType 0 =*/176).bool(message.hasStoppedReplica);
             if (message.tellsTime != null && $Object.hasOwnProperty.call(message, "tellsTime") && message.tellsTime !== false)
                 writer.uint32(/* id 30, wireType 0 =*/240).bool(message.tellsTime);
+            if (message.proof != null && $Object.hasOwnProperty.call(message, "proof") && message.proof !== "")
+                writer.uint32(/* id 31, wireType 2 =*/250).string(message.proof);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -411,6 +414,15 @@ export const millrace = $root.millrace = (() => {
                             delete message.tellsTime;
                         continue;
                     }
+                case 31: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.proof = value;
+                        else
+                            delete message.proof;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -447,6 +459,8 @@ export const millrace = $root.millrace = (() => {
         Hello.prototype.session = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Hello.prototype.calledAs = $util.emptyArray;
         Hello.prototype.optionalSecret = "";
+        Hello.prototype.challenge = "";
+        Hello.prototype.proof = "";
         Hello.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -475,6 +489,10 @@ export const millrace = $root.millrace = (() => {
                     writer.uint32(/* id 9, wireType 2 =*/74).string(message.calledAs[i]);
             if (message.optionalSecret != null && $Object.hasOwnProperty.call(message, "optionalSecret") && message.optionalSecret !== "")
                 writer.uint32(/* id 10, wireType 2 =*/82).string(message.optionalSecret);
+            if (message.challenge != null && $Object.hasOwnProperty.call(message, "challenge") && message.challenge !== "")
+                writer.uint32(/* id 20, wireType 2 =*/162).string(message.challenge);
+            if (message.proof != null && $Object.hasOwnProperty.call(message, "proof") && message.proof !== "")
+                writer.uint32(/* id 21, wireType 2 =*/170).string(message.proof);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -593,6 +611,24 @@ export const millrace = $root.millrace = (() => {
                             delete message.optionalSecret;
                         continue;
                     }
+                case 20: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.challenge = value;
+                        else
+                            delete message.challenge;
+                        continue;
+                    }
+                case 21: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.proof = value;
+                        else
+                            delete message.proof;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -622,6 +658,8 @@ export const millrace = $root.millrace = (() => {
         Refusal.prototype.message = "";
         Refusal.prototype.clusterId = "";
         Refusal.prototype.level = 0;
+        Refusal.prototype.challenge = "";
+        Refusal.prototype.proof = "";
         Refusal.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
@@ -637,6 +675,10 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 3, wireType 2 =*/26).string(message.clusterId);
             if (message.level != null && $Object.hasOwnProperty.call(message, "level") && message.level !== 0)
                 writer.uint32(/* id 4, wireType 0 =*/32).uint32(message.level);
+            if (message.challenge != null && $Object.hasOwnProperty.call(message, "challenge") && message.challenge !== "")
+                writer.uint32(/* id 5, wireType 2 =*/42).string(message.challenge);
+            if (message.proof != null && $Object.hasOwnProperty.call(message, "proof") && message.proof !== "")
+                writer.uint32(/* id 6, wireType 2 =*/50).string(message.proof);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -705,6 +747,24 @@ export const millrace = $root.millrace = (() => {
                             delete message.level;
                         continue;
                     }
+                case 5: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.challenge = value;
+                        else
+                            delete message.challenge;
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.proof = value;
+                        else
+                            delete message.proof;
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -730,6 +790,7 @@ export const millrace = $root.millrace = (() => {
             values[valuesById[4] = "anotherCluster"] = 4;
             values[valuesById[5] = "invitation"] = 5;
             values[valuesById[6] = "leftBehind"] = 6;
+            values[valuesById[7] = "challenge"] = 7;
             return values;
         })();
         return Refusal;

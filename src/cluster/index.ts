@@ -44,7 +44,7 @@ export { hasTag } from './catalogue/placement.ts';
 export { fittestPeer, leaderToReadFrom, nodesNotToAwait, peersToAsk } from './sick-peers.ts';
 export { fileState, volatileState, type DurableState } from './node-state.ts';
 export type { NodeLinks } from './transport/node-links.ts';
-export type { PeerOptions, PeerTlsOptions, LinkSecret } from './options.ts';
+export type { PeerOptions, PeerTlsOptions } from './options.ts';
 
 /** The network services that a clustered node needs: links and name resolution. */
 export interface PeerNetwork {

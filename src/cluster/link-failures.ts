@@ -8,9 +8,12 @@ export type FailureCode =
   | 'belowLevel'
   | 'anotherCluster'
   | 'invitation'
-  | 'leftBehind';
+  | 'leftBehind'
+  | 'challenge';
 
-type Facts = { readonly [fact in 'code' | 'clusterId' | 'level']?: LinkFailure[fact] | undefined };
+type Facts = {
+  readonly [fact in 'code' | 'clusterId' | 'level' | 'challenge' | 'proof']?: LinkFailure[fact] | undefined;
+};
 
 /** A refusal by either node, or a fault of their connection. Nodes decide by its code, and never by its message. */
 export class LinkFailure extends Error {
@@ -19,12 +22,17 @@ export class LinkFailure extends Error {
   readonly clusterId: string;
   /** With `belowLevel`: the cluster's level. */
   readonly level: number;
+  /** These two belong to the login (transport/link-login.ts). */
+  readonly challenge: string;
+  readonly proof: string;
 
-  constructor(message: string, { code = 'other', clusterId = '', level = 0 }: Facts = {}) {
+  constructor(message: string, { code = 'other', clusterId = '', level = 0, challenge = '', proof = '' }: Facts = {}) {
     super(message);
     this.code = code;
     this.clusterId = clusterId;
     this.level = level;
+    this.challenge = challenge;
+    this.proof = proof;
   }
 
   /** True if one of the two nodes needs an upgrade. */

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { FRAME, type LinkName } from '../../src/cluster/links.ts';
 import { HAS_IPV6 } from '../harness/has-ipv6.ts';
 import { Relay } from '../../src/base/platform/relay.ts';
-import { nodeId, startLinks, until, type LinkedNode } from './link-harness.ts';
+import { describe, nodeId, startLinks, until, type LinkedNode } from './link-harness.ts';
 
 const n1 = nodeId('n1');
 const n2 = nodeId('n2');
@@ -104,25 +104,17 @@ test('a node of another cluster, with a wrong secret or without admission gets n
   await host.links.stop();
 });
 
-test('an optional secret fits a node that requires the same one or has none, and opens no other port', async () => {
-  const optional = { secret: 'right', isSecretOptional: true };
-  const others = [
-    [{}, true],
-    [optional, true],
-    [{ secret: 'right' }, true],
-    [{ secret: 'other' }, false],
-  ] as const;
-  for (const [options, fits] of others) {
-    const [a, b] = [await startLinks('n1', optional), await startLinks('n2', options)];
-    const greetings = await Promise.allSettled([a.links.greet(b.address), b.links.greet(a.address)]);
-    await Promise.all([a.links.stop(), b.links.stop()]);
-    assert.deepEqual(
-      greetings.map(({ status }) => status === 'fulfilled'),
-      [fits, fits],
-      JSON.stringify(options),
-    );
-  }
-});
+test('nodes with the same secret link, and a node without one fits none of them', () =>
+  withPair(async (a, b) => {
+    a.links.reloadSecret('new');
+    await assert.rejects(a.links.greet(b.address), /password is wrong/);
+    await assert.rejects(b.links.greet(a.address), /password is wrong/);
+    b.links.reloadSecret('new');
+    assert.deepEqual(await a.links.greet(b.address), [describe('n2', b.address)]);
+    assert.deepEqual([a.heard, b.heard], [['up n2'], ['up n1']], 'the link has stayed up');
+    assert.ok(a.links.send(n2, 'control', 99, Buffer.from('nonsense')));
+    await until('the link is up again', () => b.heard.includes('down n1') && b.links.isUp(n1));
+  }));
 
 test('a second node with the name of a connected one is refused, and the first stays connected', () =>
   withPair(async (a, b) => {

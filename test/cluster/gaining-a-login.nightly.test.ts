@@ -1,4 +1,4 @@
-/** Tests the two ways in which a running cluster of the last release gains a login, one node at a time. */
+/** Tests that a running cluster gains a login, and keeps it through an upgrade, one node at a time. */
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
@@ -25,9 +25,9 @@ async function storeThroughAll({ nodes }: Servers): Promise<number> {
   return last;
 }
 
-async function restart(node: ServerProcess, env: NodeJS.ProcessEnv): Promise<void> {
+async function restart(node: ServerProcess, env: NodeJS.ProcessEnv, binary = MILLRACE): Promise<void> {
   await node.kill('SIGTERM');
-  node.binary = MILLRACE;
+  node.binary = binary;
   node.start(env);
 }
 
@@ -68,9 +68,13 @@ test('nodes get a login by a reload, and are then upgraded', { skip }, () =>
   ),
 );
 
-test('nodes are upgraded with an optional password, and then restarted to require it', { skip }, () =>
-  rollOut(
-    (node) => restart(node, { ...PASSWORD, MILLRACE_CLUSTER_PASSWORD_OPTIONAL: '1' }),
-    (node) => restart(node, PASSWORD),
-  ),
-);
+test('nodes whose password is still optional require it once upgraded, and can go back', { skip }, async () => {
+  const [last, optional] = [await executableOf(LAST_RELEASE), { ...PASSWORD, MILLRACE_CLUSTER_PASSWORD_OPTIONAL: '1' }];
+  await rollOut(
+    (node) => restart(node, optional, last),
+    // The third node stays, so that the cluster keeps its level.
+    async (node) => (node.name === 'n3' ? undefined : restart(node, optional)),
+    async (node) => (node.name === 'n3' ? undefined : restart(node, PASSWORD, last)),
+    (node) => restart(node, optional),
+  );
+});

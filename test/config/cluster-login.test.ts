@@ -45,13 +45,12 @@ test('an unprotected port is accepted if every client reaches all data, or if th
   load(OPEN + APP, { env: { MILLRACE_OPEN_CLUSTER_PORT: '1' } });
 });
 
-test('the environment gives a login only to a cluster that has none, and makes only that one optional', () => {
-  const loginOf = (text: string, optional: string): unknown[] => {
-    const env = { MILLRACE_CLUSTER_PASSWORD: '123', MILLRACE_CLUSTER_PASSWORD_OPTIONAL: optional };
+test('the environment gives a login only to a cluster that has none, and can not make it optional', () => {
+  const loginOf = (text: string): unknown[] => {
+    const env = { MILLRACE_CLUSTER_PASSWORD: '123', MILLRACE_CLUSTER_PASSWORD_OPTIONAL: '1' };
     const cluster = load(text + APP, { env }).options.cluster!;
     return [cluster.authorization?.user, cluster.authorization?.password, isUnprotected(cluster)];
   };
-  assert.deepEqual(loginOf(OPEN, '0'), ['node', '123', false]);
-  assert.deepEqual(loginOf(OPEN, '1'), ['node', '123', true]);
-  assert.deepEqual(loginOf(LOGIN, '1'), ['own', 'b', false]);
+  assert.deepEqual(loginOf(OPEN), ['node', '123', false]);
+  assert.deepEqual(loginOf(LOGIN), ['own', 'b', false]);
 });

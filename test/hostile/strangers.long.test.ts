@@ -84,7 +84,7 @@ function greetWithWrongPassword(port: number): Promise<unknown> {
     link: undefined,
     session: 0,
   };
-  return endpoint.greet(`127.0.0.1:${port}`, hello);
+  return endpoint.greet(`127.0.0.1:${port}`, { hello, prove: () => hello });
 }
 
 test('a probe that connects and closes causes no event and no line, while a refused login causes both', async () => {

@@ -36,10 +36,23 @@ export interface Acceptance {
   ended(): void;
 }
 
+/** What a node says on a new connection. */
+export interface Caller {
+  readonly hello: Hello;
+  /** Returns the hello to send on the same connection, if the first one was refused with a challenge. */
+  readonly prove: (challenge: string) => Hello;
+}
+
+/** A caller's connection. Its challenge can't be guessed, and no other connection has the same. */
+export interface Visit {
+  readonly remoteHost: string;
+  readonly challenge: string;
+}
+
 /** Handles requests of peers. `greeted` and `attached` throw a `LinkFailure` to refuse the peer, which receives it. */
 export interface EndpointHandler {
-  greeted(hello: Hello, remoteHost: string): Buffer;
-  attached(hello: Hello, remoteHost: string): Acceptance;
+  greeted(hello: Hello, visit: Visit): Buffer;
+  attached(hello: Hello, visit: Visit): Acceptance;
   /** The endpoint itself has refused a peer, and has told it this reason. */
   refused?(reason: string, remoteHost: string): void;
 }
@@ -58,9 +71,9 @@ export interface Endpoint {
    * Asks the node at `address` for the nodes that it knows. Rejects `GREET_TIMEOUT_MS` after the lookup of its name, or
    * later if that address has been slow before.
    */
-  greet(address: string, hello: Hello): Promise<readonly Description[]>;
+  greet(address: string, caller: Caller): Promise<readonly Description[]>;
   /** Opens one stream. */
-  attach(address: string, hello: Hello, on: IntakeEvents): Intake;
+  attach(address: string, caller: Caller, on: IntakeEvents): Intake;
   /** Stops listening, and breaks the streams that peers have opened. */
   stop(): void;
   /**

@@ -10,13 +10,12 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function loginFromEnvironment(env: Environment): ClusterCredentials | undefined {
   const password = env['MILLRACE_CLUSTER_PASSWORD'] ?? '';
   if (password === '') return undefined;
-  const isOptional = env['MILLRACE_CLUSTER_PASSWORD_OPTIONAL'] === '1';
-  return { user: 'node', password, timeoutMs: CLUSTER_AUTH_TIMEOUT_MS, isOptional };
+  return { user: 'node', password, timeoutMs: CLUSTER_AUTH_TIMEOUT_MS };
 }
 
 /** Whether anyone who reaches the cluster's port can join the cluster, and read and change everything. */
 export function isUnprotected({ host, tls, authorization }: ClusterOptions): boolean {
-  return tls === undefined && (authorization === undefined || authorization.isOptional === true) && !isLoopback(host);
+  return tls === undefined && authorization === undefined && !isLoopback(host);
 }
 
 /** Differs from the reference server, which starts like that. */
@@ -26,7 +25,7 @@ export function checkClusterLogin(
   { position, problems }: { readonly position: Position | undefined; readonly problems: Problems },
 ): void {
   const { cluster } = options;
-  if (cluster === undefined || cluster.authorization !== undefined || !isUnprotected(cluster)) return;
+  if (cluster === undefined || !isUnprotected(cluster)) return;
   if (!restrictsClients(options) || env['MILLRACE_OPEN_CLUSTER_PORT'] === '1') return;
   const inUrls = cluster.routes.some(({ user }) => user !== undefined) ? ' (the one in "routes" does not count)' : '';
   problems.error(

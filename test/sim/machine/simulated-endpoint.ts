@@ -5,12 +5,14 @@
 import { LinkFailure } from '../../../src/cluster/link-failures.ts';
 import type { Description } from '../../../src/cluster/links.ts';
 import {
+  type Caller,
   type Endpoint,
   type EndpointHandler,
   helloOf,
   type Intake,
   type IntakeEvents,
 } from '../../../src/cluster/transport/endpoint.ts';
+import { newChallenge } from '../../../src/cluster/transport/link-login.ts';
 import { GREET_TIMEOUT_MS } from '../../../src/cluster/time-limits.ts';
 import {
   decodeDescription,
@@ -48,9 +50,10 @@ export class SimulatedEndpoint implements Endpoint {
     this.#stopListening = this.#network.listen(this.#process, port, (socket) => {
       this.#accepted.add(socket);
       socket.write(Buffer.of(TAG.ready));
+      const challenge = newChallenge();
       socket.events = {
         data: (request) => {
-          this.#serve(socket, request, handler);
+          this.#serve(socket, request, { handler, challenge });
         },
         ended: this.#close.bind(this, socket),
       };
@@ -58,34 +61,42 @@ export class SimulatedEndpoint implements Endpoint {
     return Promise.resolve(port);
   }
 
-  greet(address: string, hello: Hello): Promise<readonly Description[]> {
+  greet(address: string, caller: Caller): Promise<readonly Description[]> {
     return new Promise((resolve, reject) => {
       const timeout = this.#process.after(GREET_TIMEOUT_MS, () => {
         call.cancel();
         reject(new LinkFailure('Cancelled on client'));
       });
-      const call = this.#call(address, tagged(TAG.greet, encodeHello(hello)), {
-        message: (_tag, body) => {
-          resolve(decodeNodes(body)!);
+      const call = this.#call(
+        address,
+        { tag: TAG.greet, caller },
+        {
+          message: (_tag, body) => {
+            resolve(decodeNodes(body)!);
+          },
+          ended: (reason) => {
+            timeout.cancel();
+            reject(reason);
+          },
         },
-        ended: (reason) => {
-          timeout.cancel();
-          reject(reason);
-        },
-      });
+      );
     });
   }
 
-  attach(address: string, hello: Hello, on: IntakeEvents): Intake {
-    return this.#call(address, tagged(TAG.attach, encodeHello(hello)), {
-      message: (tag, body) => {
-        if (tag === TAG.packet) on.packet(body);
-        else on.welcomed(decodeDescription(body)!);
+  attach(address: string, caller: Caller, on: IntakeEvents): Intake {
+    return this.#call(
+      address,
+      { tag: TAG.attach, caller },
+      {
+        message: (tag, body) => {
+          if (tag === TAG.packet) on.packet(body);
+          else on.welcomed(decodeDescription(body)!);
+        },
+        ended: (reason) => {
+          on.ended(reason);
+        },
       },
-      ended: (reason) => {
-        on.ended(reason);
-      },
-    });
+    );
   }
 
   stop(): void {
@@ -99,7 +110,7 @@ export class SimulatedEndpoint implements Endpoint {
 
   #call(
     address: string,
-    request: Buffer,
+    { tag, caller }: { readonly tag: number; readonly caller: Caller },
     on: { message(tag: number, body: Buffer): void; ended(reason: LinkFailure): void },
   ): Intake {
     const socket = this.#network.connect(this.#process, address);
@@ -107,10 +118,19 @@ export class SimulatedEndpoint implements Endpoint {
       socket.close();
       on.ended(reason);
     };
+    const ask = (hello: Hello): void => {
+      socket.write(tagged(tag, encodeHello(hello)));
+    };
+    let isFirst = true;
+    const refused = (failure: LinkFailure): void => {
+      if (isFirst && failure.code === 'challenge') ask(caller.prove(failure.challenge));
+      else ended(failure);
+      isFirst = false;
+    };
     socket.events = {
       data: (message) => {
-        if (message[0] === TAG.ready) socket.write(request);
-        else if (message[0] === TAG.status) ended(decodeFailure(message.subarray(1))!);
+        if (message[0] === TAG.ready) ask(caller.hello);
+        else if (message[0] === TAG.status) refused(decodeFailure(message.subarray(1))!);
         else on.message(message[0]!, message.subarray(1));
       },
       ended: (reason = 'Connection dropped') => {
@@ -124,19 +144,24 @@ export class SimulatedEndpoint implements Endpoint {
     return { cancel: socket.close.bind(socket), pause, welcomeLimitMs: GREET_TIMEOUT_MS };
   }
 
-  #serve(socket: Socket, request: Buffer, handler: EndpointHandler): void {
+  #serve(
+    socket: Socket,
+    request: Buffer,
+    { handler, challenge }: { handler: EndpointHandler; challenge: string },
+  ): void {
+    const visit = { remoteHost: socket.peer.host, challenge };
     const end = (reason: LinkFailure): void => {
       socket.write(tagged(TAG.status, encodeFailure(reason)));
-      this.#close(socket);
+      if (reason.code !== 'challenge') this.#close(socket);
     };
     try {
       const hello = helloOf(request.subarray(1), socket.peer.host, handler);
       if (request[0] === TAG.greet) {
-        socket.write(tagged(TAG.answer, handler.greeted(hello, socket.peer.host)));
+        socket.write(tagged(TAG.answer, handler.greeted(hello, visit)));
         end(new LinkFailure('answered'));
         return;
       }
-      const accepted = handler.attached(hello, socket.peer.host);
+      const accepted = handler.attached(hello, visit);
       socket.events!.ended = () => {
         this.#close(socket);
         accepted.ended();

@@ -6,9 +6,9 @@ import { exists, replaceDurably } from '../../../src/base/files/durable-files.ts
 import { silentLogger } from '../../../src/base/logger.ts';
 import { type Runtime, SystemRuntime } from '../../../src/base/runtime.ts';
 import { LinkFailure } from '../../../src/cluster/link-failures.ts';
-import type { Endpoint, Outlet } from '../../../src/cluster/transport/endpoint.ts';
+import type { Caller, Endpoint, Outlet } from '../../../src/cluster/transport/endpoint.ts';
 import { GrpcEndpoint } from '../../../src/cluster/transport/grpc-endpoint.ts';
-import { encodeNodes, type Hello } from '../../../src/cluster/wire/link-frames.ts';
+import { encodeNodes } from '../../../src/cluster/wire/link-frames.ts';
 import { type StoreDevices, systemDevices } from '../../../src/storage/index.ts';
 import { firstEntries } from '../../../src/storage/key-value-disk.ts';
 import { describe, nodeId } from '../../cluster-unit/link-harness.ts';
@@ -220,9 +220,18 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
     assert.deepEqual(events.splice(0), expected);
   };
   let outlet: Outlet | undefined;
+  const challenges: string[] = [];
+  const demand = (proof: string | undefined, challenge: string): void => {
+    if (proof === challenge) challenges.push(challenge);
+    else throw new LinkFailure('prove it', { code: 'challenge', challenge });
+  };
   const port = await called.listen(host, adapters.port, {
-    greeted: () => encodeNodes([describe('n1', '')]),
-    attached: ({ secret }) => {
+    greeted: ({ proof }, { challenge }) => {
+      demand(proof, challenge);
+      return encodeNodes([describe('n1', '')]);
+    },
+    attached: ({ secret, proof }, { challenge }) => {
+      demand(proof, challenge);
       if (secret !== 'right') throw new LinkFailure('refused', { code: 'leftBehind', clusterId: 'A', level: 7 });
       return { welcome: describe('n1', ''), open: (opened) => (outlet = opened), ended: () => events.push('left') };
     },
@@ -236,7 +245,10 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
     link: 0,
     session: 1,
   };
-  const hello = (secret: string): Hello => ({ ...settings, secret });
+  const hello = (secret: string): Caller => ({
+    hello: { ...settings, secret },
+    prove: (proof) => ({ ...settings, secret, proof }),
+  });
   const attach = (secret: string) =>
     caller.attach(`${host}:${port}`, hello(secret), {
       welcomed: ({ node }) => events.push(`welcomed by ${node}`),
@@ -263,6 +275,9 @@ onBoth('an endpoint answers, refuses, and carries packets in order until one sid
     await heard('three', 'four', 'five');
     intake.cancel();
     await heard('left');
+    assert.equal(new Set(challenges).size, 5, 'each connection has its own challenge');
+    const stubborn = { ...hello(''), prove: () => hello('').hello };
+    await assert.rejects(caller.greet(`${host}:${port}`, stubborn), /prove it/);
   } finally {
     called.stop();
   }

@@ -32,6 +32,24 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     "code: mutant(ID, known, 'other')",
   ],
   [
+    'a node sends the password to whatever listens at a route',
+    'cluster/transport/link-login.ts',
+    'this.#hasShownSecret(address)',
+    'mutant(ID, $&, true)',
+  ],
+  [
+    'a node believes an answer that proves nothing',
+    'cluster/transport/link-login.ts',
+    'isPlain || isSame(',
+    'mutant(ID, isPlain, true) || isSame(',
+  ],
+  [
+    'a proof of the password holds on any connection',
+    'cluster/transport/link-login.ts',
+    'hello.challenge, challenge,',
+    "hello.challenge, mutant(ID, challenge, ''),",
+  ],
+  [
     'a leader that stalls twice trusts its second confirmation',
     'consumer/leader/delivery-scheduler.ts',
     ': hasStalled',
