@@ -5171,7 +5171,7 @@ export const millrace = $root.millrace = (() => {
         Request.prototype.leafAccounts = null;
         Request.prototype.usage = null;
         Request.prototype.leaderLoad = null;
-        Request.prototype.witness = null;
+        Request.prototype.arrivals = null;
         Request.prototype.retainedWrites = null;
         Request.prototype.missedOutcome = null;
         Request.prototype.endHold = null;
@@ -5197,7 +5197,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Request.prototype, "call", {
-            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "witness", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "keptGroups", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["echo", "form", "rescue", "reachedNodes", "consoleView", "accountClients", "leafLinked", "leafAccounts", "usage", "leaderLoad", "arrivals", "retainedWrites", "missedOutcome", "endHold", "sentPositions", "awaitRevision", "keptGroups", "join", "observe", "comeBack", "settle", "catalogueIndex", "adoptConfig", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Request.encode = function (message, writer, _depth) {
@@ -5229,8 +5229,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.UsageQuestion.encode(message.usage, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
             if (message.leaderLoad != null && $Object.hasOwnProperty.call(message, "leaderLoad"))
                 $root.millrace.LeaderLoadQuestion.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
-            if (message.witness != null && $Object.hasOwnProperty.call(message, "witness"))
-                $root.millrace.WitnessQuestion.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
+            if (message.arrivals != null && $Object.hasOwnProperty.call(message, "arrivals"))
+                $root.millrace.ArrivalQuestion.encode(message.arrivals, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
             if (message.retainedWrites != null && $Object.hasOwnProperty.call(message, "retainedWrites"))
                 $root.millrace.AccountName.encode(message.retainedWrites, writer.uint32(/* id 26, wireType 2 =*/210).fork(), _depth + 1).ldelim();
             if (message.missedOutcome != null && $Object.hasOwnProperty.call(message, "missedOutcome"))
@@ -5389,8 +5389,8 @@ export const millrace = $root.millrace = (() => {
                 case 21: {
                         if (wireType !== 2)
                             break;
-                        message.witness = $root.millrace.WitnessQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.witness);
-                        message.call = "witness";
+                        message.arrivals = $root.millrace.ArrivalQuestion.decode(reader, reader.size(), $undefined, _depth + 1, message.arrivals);
+                        message.call = "arrivals";
                         continue;
                     }
                 case 26: {
@@ -5584,7 +5584,7 @@ export const millrace = $root.millrace = (() => {
         Reply.prototype.keptGroups = null;
         Reply.prototype.usage = null;
         Reply.prototype.leaderLoad = null;
-        Reply.prototype.witness = null;
+        Reply.prototype.arrivals = null;
         Reply.prototype.missedOutcome = null;
         Reply.prototype.join = null;
         Reply.prototype.observe = null;
@@ -5602,7 +5602,7 @@ export const millrace = $root.millrace = (() => {
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         $Object.defineProperty(Reply.prototype, "outcome", {
-            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "reachedNodes", "consoleView", "leafAccounts", "keptGroups", "usage", "leaderLoad", "witness", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
+            get: $util.oneOfGetter($oneOfFields = ["failed", "refused", "form", "rescue", "reachedNodes", "consoleView", "leafAccounts", "keptGroups", "usage", "leaderLoad", "arrivals", "missedOutcome", "join", "observe", "catalogueIndex", "api", "directGets", "readIndex", "restore", "storeDeadLetters", "deadLetterPrefix", "readDeadLetters", "storeJobs", "removeDeadLetters", "deletedConsumers"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         Reply.encode = function (message, writer, _depth) {
@@ -5634,8 +5634,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.Usage.encode(message.usage, writer.uint32(/* id 19, wireType 2 =*/154).fork(), _depth + 1).ldelim();
             if (message.leaderLoad != null && $Object.hasOwnProperty.call(message, "leaderLoad"))
                 $root.millrace.LeaderLoad.encode(message.leaderLoad, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
-            if (message.witness != null && $Object.hasOwnProperty.call(message, "witness"))
-                $root.millrace.WitnessMarks.encode(message.witness, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
+            if (message.arrivals != null && $Object.hasOwnProperty.call(message, "arrivals"))
+                $root.millrace.ArrivalReports.encode(message.arrivals, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
             if (message.missedOutcome != null && $Object.hasOwnProperty.call(message, "missedOutcome"))
                 $root.millrace.MissedOutcome.encode(message.missedOutcome, writer.uint32(/* id 27, wireType 2 =*/218).fork(), _depth + 1).ldelim();
             if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
@@ -5789,8 +5789,8 @@ export const millrace = $root.millrace = (() => {
                 case 21: {
                         if (wireType !== 2)
                             break;
-                        message.witness = $root.millrace.WitnessMarks.decode(reader, reader.size(), $undefined, _depth + 1, message.witness);
-                        message.outcome = "witness";
+                        message.arrivals = $root.millrace.ArrivalReports.decode(reader, reader.size(), $undefined, _depth + 1, message.arrivals);
+                        message.outcome = "arrivals";
                         continue;
                     }
                 case 27: {
@@ -9261,27 +9261,27 @@ export const millrace = $root.millrace = (() => {
         };
         return RestoredPart;
     })();
-    millrace.WitnessQuestion = (function() {
-        const WitnessQuestion = function (properties) {
+    millrace.ArrivalQuestion = (function() {
+        const ArrivalQuestion = function (properties) {
             this.consumerIds = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
                         this[keys[i]] = properties[keys[i]];
         };
-        WitnessQuestion.prototype.witness = "";
-        WitnessQuestion.prototype.group = 0;
-        WitnessQuestion.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-        WitnessQuestion.prototype.consumerIds = $util.emptyArray;
-        WitnessQuestion.encode = function (message, writer, _depth) {
+        ArrivalQuestion.prototype.deliveringNode = "";
+        ArrivalQuestion.prototype.group = 0;
+        ArrivalQuestion.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        ArrivalQuestion.prototype.consumerIds = $util.emptyArray;
+        ArrivalQuestion.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
             if (_depth === $undefined)
                 _depth = 0;
             if (_depth > $util.recursionLimit)
                 throw $Error("max depth exceeded");
-            if (message.witness != null && $Object.hasOwnProperty.call(message, "witness") && message.witness !== "")
-                writer.uint32(/* id 1, wireType 2 =*/10).string(message.witness);
+            if (message.deliveringNode != null && $Object.hasOwnProperty.call(message, "deliveringNode") && message.deliveringNode !== "")
+                writer.uint32(/* id 1, wireType 2 =*/10).string(message.deliveringNode);
             if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== 0)
                 writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.group);
             if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
@@ -9293,7 +9293,7 @@ export const millrace = $root.millrace = (() => {
                     writer.raw(message.$unknowns[i]);
             return writer;
         };
-        WitnessQuestion.decode = function (reader, length, _end, _depth, _target) {
+        ArrivalQuestion.decode = function (reader, length, _end, _depth, _target) {
             if (!(reader instanceof $Reader))
                 reader = $Reader.create(reader);
             if (_depth === $undefined)
@@ -9310,7 +9310,7 @@ export const millrace = $root.millrace = (() => {
                 length = reader.len;
                 reader.len = end;
             }
-            message = _target || new $root.millrace.WitnessQuestion();
+            message = _target || new $root.millrace.ArrivalQuestion();
             while (reader.pos < end) {
                 let start = reader.pos;
                 let tag = reader.tag();
@@ -9324,9 +9324,9 @@ export const millrace = $root.millrace = (() => {
                         if (wireType !== 2)
                             break;
                         if ((value = reader.stringVerify()).length)
-                            message.witness = value;
+                            message.deliveringNode = value;
                         else
-                            delete message.witness;
+                            delete message.deliveringNode;
                         continue;
                     }
                 case 2: {
@@ -9377,7 +9377,7 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("missing end group");
             return message;
         };
-        return WitnessQuestion;
+        return ArrivalQuestion;
     })();
     millrace.ConsumerIds = (function() {
         const ConsumerIds = function (properties) {
@@ -9686,26 +9686,26 @@ export const millrace = $root.millrace = (() => {
         })();
         return SentPositions;
     })();
-    millrace.WitnessMarks = (function() {
-        const WitnessMarks = function (properties) {
-            this.marks = [];
+    millrace.ArrivalReports = (function() {
+        const ArrivalReports = function (properties) {
+            this.highWaterMarks = [];
             this.gaps = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
                         this[keys[i]] = properties[keys[i]];
         };
-        WitnessMarks.prototype.marks = $util.emptyArray;
-        WitnessMarks.prototype.gaps = $util.emptyArray;
-        WitnessMarks.encode = function (message, writer, _depth) {
+        ArrivalReports.prototype.highWaterMarks = $util.emptyArray;
+        ArrivalReports.prototype.gaps = $util.emptyArray;
+        ArrivalReports.encode = function (message, writer, _depth) {
             if (!writer)
                 writer = $Writer.create();
             if (_depth === $undefined)
                 _depth = 0;
             if (_depth > $util.recursionLimit)
                 throw $Error("max depth exceeded");
-            if (message.marks != null && message.marks.length)
-                writer.uint32(/* id 1, wireType 2 =*/10).doubles(message.marks);
+            if (message.highWaterMarks != null && message.highWaterMarks.length)
+                writer.uint32(/* id 1, wireType 2 =*/10).doubles(message.highWaterMarks);
             if (message.gaps != null && message.gaps.length)
                 writer.uint32(/* id 2, wireType 2 =*/18).doubles(message.gaps);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -9713,7 +9713,7 @@ export const millrace = $root.millrace = (() => {
                     writer.raw(message.$unknowns[i]);
             return writer;
         };
-        WitnessMarks.decode = function (reader, length, _end, _depth, _target) {
+        ArrivalReports.decode = function (reader, length, _end, _depth, _target) {
             if (!(reader instanceof $Reader))
                 reader = $Reader.create(reader);
             if (_depth === $undefined)
@@ -9730,7 +9730,7 @@ export const millrace = $root.millrace = (() => {
                 length = reader.len;
                 reader.len = end;
             }
-            message = _target || new $root.millrace.WitnessMarks();
+            message = _target || new $root.millrace.ArrivalReports();
             while (reader.pos < end) {
                 let start = reader.pos;
                 let tag = reader.tag();
@@ -9742,16 +9742,16 @@ export const millrace = $root.millrace = (() => {
                 switch (tag >>>= 3) {
                 case 1: {
                         if (wireType === 2) {
-                            if (!(message.marks && message.marks.length))
-                                message.marks = [];
-                            reader.doubles(message.marks);
+                            if (!(message.highWaterMarks && message.highWaterMarks.length))
+                                message.highWaterMarks = [];
+                            reader.doubles(message.highWaterMarks);
                             continue;
                         }
                         if (wireType !== 1)
                             break;
-                        if (!(message.marks && message.marks.length))
-                            message.marks = [];
-                        message.marks.push(reader.double());
+                        if (!(message.highWaterMarks && message.highWaterMarks.length))
+                            message.highWaterMarks = [];
+                        message.highWaterMarks.push(reader.double());
                         continue;
                     }
                 case 2: {
@@ -9784,7 +9784,7 @@ export const millrace = $root.millrace = (() => {
                 throw $Error("missing end group");
             return message;
         };
-        return WitnessMarks;
+        return ArrivalReports;
     })();
     millrace.DeadLetters = (function() {
         const DeadLetters = function (properties) {

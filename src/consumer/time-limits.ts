@@ -119,11 +119,14 @@ export const NEXT_TERM_MS = ABANDONED_MS;
 export const UNSENT_CHECK_MS = 1;
 /** Longest wait of an API call for earlier pull requests and acks. Without a quorum or disk space they stay open. */
 export const SETTLE_TIMEOUT_MS = FAILOVER_MS;
-export const COURIER_RETRY_MS = HEARTBEAT_MS;
+export const ARRIVAL_RETRY_MS = HEARTBEAT_MS;
 /** Longest time for which consumers deliver nothing, so that their missing messages go out before later ones. */
-export const COURIER_HOLD_MS = FAILOVER_MS / 2;
-/** How long a last attempt that has timed out waits for a courier: enough for a restarted node to reach the others. */
-export const COURIER_WAIT_MS = LEADERLESS_MS;
+export const ARRIVAL_HOLD_MS = FAILOVER_MS / 2;
+/**
+ * How long a last attempt that has timed out waits for a delivering node: enough for a restarted node to reach the
+ * others.
+ */
+export const ARRIVAL_WAIT_MS = LEADERLESS_MS;
 /** A message that permissions have kept from a reader is offered to that reader again after this time. */
 export const DENIAL_MEMORY_MS = 5000;
 
@@ -141,6 +144,6 @@ export const REDRIVE_CALL_MS = 500;
 
 assertAscending({ RIDE_ALONG_MS, RECORD_MS, RECORD_UNACKED_MS, RECORD_MOMENT_MS, RECORD_LAZILY_MS });
 assertAscending({ STALE_CONFIRMATION_MS, ELECTION_TIMEOUT_MS });
-assertAscending({ COURIER_RETRY_MS, COURIER_HOLD_MS, COURIER_WAIT_MS });
+assertAscending({ ARRIVAL_RETRY_MS, ARRIVAL_HOLD_MS, ARRIVAL_WAIT_MS });
 assertAscending({ SECOND_SUBSCRIBER_MS, CONFIRM_AFTER_MS });
 assertAscending({ REDRIVE_CALL_MS, CLIENT_TIMEOUT_MS });

@@ -9,7 +9,7 @@ import { SHORT_POLL_MS } from '../base/time-limits.ts';
 import { META_GROUP } from '../raft/index.ts';
 import { peersJson, replaceMember } from '../api/index.ts';
 import { AwaitedStreams } from './awaited-streams.ts';
-import { Couriers } from './consume/couriers.ts';
+import { DeliveringNodes } from './consume/delivering-nodes.ts';
 import { RequestSide } from './request-side.ts';
 import type { JetStreamServiceOptions } from './service-parts.ts';
 import { StreamHolder } from './stream-holder.ts';
@@ -43,8 +43,8 @@ export class JetStreamService {
     });
     const advisories = new Advisories({ ...options, node, clusterName: cluster.clustered ? clusterName : '' });
     this.streams = new LocalStreams(cluster, runtime);
-    const couriers = cluster.clustered ? new Couriers({ ...options, streams: this.streams }) : undefined;
-    const parts = { ...options, streams: this.streams, route, advisories, couriers };
+    const deliveringNodes = cluster.clustered ? new DeliveringNodes({ ...options, streams: this.streams }) : undefined;
+    const parts = { ...options, streams: this.streams, route, advisories, deliveringNodes };
     this.holder = new StreamHolder(parts);
     const { groups, setAside } = this.holder.opener;
     awaited.onAwaited((group) => {

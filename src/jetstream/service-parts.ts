@@ -9,7 +9,7 @@ import type { AccountLimits, ServerLimits } from '../api/index.ts';
 import type { RefusalCounts } from '../server/index.ts';
 import type { Router, TurnEnd } from '../router/index.ts';
 import type { AckBorders } from './consume/ack-borders.ts';
-import type { Couriers } from './consume/couriers.ts';
+import type { DeliveringNodes } from './consume/delivering-nodes.ts';
 import type { Advisories } from './upkeep/advisories.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LocalStreams } from './local-streams.ts';
@@ -66,5 +66,5 @@ export interface SharedParts extends JetStreamServiceOptions {
   readonly route: LeaderRoute;
   readonly advisories: Advisories;
   /** Undefined on a single server. */
-  readonly couriers: Couriers | undefined;
+  readonly deliveringNodes: DeliveringNodes | undefined;
 }

@@ -58,8 +58,8 @@ export const LAST_MESSAGES_MS = NODE_ANSWER_MS;
 export const PULL_SWEEP_MS = 200;
 /** A frame has arrived if its node was still heard this much later: otherwise another node would lead by now. */
 export const FRAME_ARRIVED_MS = LEADER_WAIT_MS;
-/** A leader is patient with a slow courier: by a second question, later deliveries would hide a missing one. */
-export const COURIER_ANSWER_MS = ABANDONED_MS;
+/** A leader is patient with a slow delivering node: by a second question, later deliveries would hide a missing one. */
+export const ARRIVAL_ANSWER_MS = ABANDONED_MS;
 /** Longest wait of a redrive for a dead letter from the disk. */
 export const LETTER_PAGE_TIMEOUT_MS = NODE_ANSWER_MS;
 

@@ -428,7 +428,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     deliver: range('deliver'),
     redeliver: range('redeliver'),
     resend: (seq) => steps.push(`resend ${seq}`),
-    couriers: (list) => steps.push(`couriers ${list}`),
+    deliveringNodes: (list) => steps.push(`deliveringNodes ${list}`),
     redirect: (seq) => steps.push(`redirect ${seq}`),
     scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
     takeBack: (_, seq) => steps.push(`take back what follows ${seq}`),

@@ -165,7 +165,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     deliver: note('deliver'),
     redeliver: note('redeliver'),
     resend: note('resend'),
-    couriers: note('couriers'),
+    deliveringNodes: note('deliveringNodes'),
     redirect: note('redirect'),
     scheduleReplay: note('scheduleReplay'),
     takeBack: note('takeBack'),

@@ -1,6 +1,6 @@
 /**
  * The numbers that identify one delivery of a consumer (its *stamp*), and travel with the message to the client's node.
- * That node is the *courier* of the delivery: it can tell a later leader that the message never arrived.
+ * That is the *delivering node*: it can tell a later leader that the message never arrived.
  */
 import type { SeriesPlace } from './series-place.ts';
 
@@ -17,26 +17,26 @@ export function emptyStamp(): DeliveryStamp {
   return { group: 0, term: 0, consumerId: 0, consumerSeq: 0 };
 }
 
-/** A courier's answer about one consumer. All its numbers are consumer sequences. */
-export interface CourierReport {
+/** A delivering node's answer about one consumer. All its numbers are consumer sequences. */
+export interface DeliveryReport {
   /** The highest delivery that it has passed on: 0 if none, Infinity if it doesn't know. */
-  readonly mark: number;
+  readonly highWaterMark: number;
   /** It has passed on none between these two, which are the last before a change of leader and the first after it. */
   readonly gapAfter: number;
   readonly gapBefore: number;
 }
 
-export function mayHavePassed({ mark, gapAfter, gapBefore }: CourierReport, consumerSeq: number): boolean {
-  return consumerSeq <= mark && (consumerSeq <= gapAfter || consumerSeq >= gapBefore);
+export function mayHavePassed({ highWaterMark, gapAfter, gapBefore }: DeliveryReport, consumerSeq: number): boolean {
+  return consumerSeq <= highWaterMark && (consumerSeq <= gapAfter || consumerSeq >= gapBefore);
 }
 
-/** Separates the names of couriers, if a message can reach clients through several nodes. */
-export const COURIER_SEPARATOR = ' ';
-/** The list of couriers of a delivery that no node can vouch for. */
-export const NO_COURIERS = '';
+/** Separates the names of delivering nodes, if a message can reach clients through several nodes. */
+export const NODE_SEPARATOR = ' ';
+/** The list for a delivery that no node can vouch for. */
+export const NO_DELIVERING_NODES = '';
 
-export function isOneCourier(list: string): boolean {
-  return list !== NO_COURIERS && !list.includes(COURIER_SEPARATOR);
+export function isOneNode(list: string): boolean {
+  return list !== NO_DELIVERING_NODES && !list.includes(NODE_SEPARATOR);
 }
 
 /** A consumer's request to learn about the arrival of a message. */

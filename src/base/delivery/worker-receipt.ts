@@ -11,7 +11,7 @@ export const UNKNOWN_WORKER = '';
 export const RECEIPT_PREFIX = '+GOT ';
 /** As long as `RECEIPT_PREFIX`. It goes before an in-progress ack, and names the connection that has sent that. */
 export const CLAIM_PREFIX = '=HAS ';
-/** In place of a receipt, from the courier of a delivery: the message found no subscriber on that node. */
+/** In place of a receipt, from the delivering node: the message found no subscriber on that node. */
 export const UNHEARD = '=GONE';
 /** Like `UNHEARD`, with the inbox behind it. An import leads there, so the leader still sees interest in that inbox. */
 export const DEAD_END_PREFIX = '=LEFT ';

@@ -3,7 +3,7 @@
  * stream order, so the set consists of parallel arrays sorted by stream sequence: entries are appended at the end,
  * marked dead in the middle, and trimmed at the head.
  */
-import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
+import { NO_DELIVERING_NODES } from '../../base/delivery/delivery-stamp.ts';
 import { InvariantError } from '../../base/errors.ts';
 
 const INITIAL_CAPACITY = 16;
@@ -13,7 +13,7 @@ const MAX_KEPT_CAPACITY = 32_768;
 const EMPTY = new Float64Array(0);
 const EMPTY_COUNTS = new Uint32Array(0);
 const EMPTY_LISTS: string[] = [];
-/** Stands in place of the couriers of a delivery that reached no client. The log has it only after a denial. */
+/** Stands in place of the delivering nodes of a delivery that reached no client. The log has it only after a denial. */
 export const NOT_RECEIVED = '-';
 
 export class AckPending {
@@ -21,9 +21,9 @@ export class AckPending {
   #seqs = EMPTY;
   /** Consumer sequence of each message's first delivery, from which the ack floor is computed. */
   #firstDeliveries = EMPTY;
-  /** Consumer sequence and couriers of each message's latest delivery (base/delivery/delivery-stamp.ts). */
+  /** Consumer sequence and delivering nodes of each message's latest delivery (base/delivery/delivery-stamp.ts). */
   #lastDeliveries = EMPTY;
-  #couriers = EMPTY_LISTS;
+  #deliveringNodes = EMPTY_LISTS;
   /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */
   #deliveredMs = EMPTY;
   /** Time at which the message was stored; 0 if this node doesn't know it. */
@@ -90,17 +90,21 @@ export class AckPending {
     return this.#messageUs[position]!;
   }
 
-  /** Only known for a delivery with couriers. */
+  /** Only known for a delivery with delivering nodes. */
   lastDeliveryAt(position: number): number {
     return this.#lastDeliveries[position]!;
   }
 
-  couriersAt(position: number): string {
-    return this.#couriers[position]!;
+  deliveringNodesAt(position: number): string {
+    return this.#deliveringNodes[position]!;
   }
 
-  setCouriersAt(position: number, couriers: string, lastDelivery = this.#lastDeliveries[position]!): void {
-    this.#couriers[position] = couriers;
+  setDeliveringNodesAt(
+    position: number,
+    deliveringNodes: string,
+    lastDelivery = this.#lastDeliveries[position]!,
+  ): void {
+    this.#deliveringNodes[position] = deliveringNodes;
     this.#lastDeliveries[position] = lastDelivery;
   }
 
@@ -116,7 +120,7 @@ export class AckPending {
     this.#attempts[at] = attempts;
     if (++this.#size > this.#peak) this.#peak = this.#size;
     if (attempts > 1) this.#redelivered++;
-    this.setCouriersAt(at, NO_COURIERS, firstDelivery);
+    this.setDeliveringNodesAt(at, NO_DELIVERING_NODES, firstDelivery);
     return at;
   }
 
@@ -148,7 +152,7 @@ export class AckPending {
     this.#seqs.copyWithin(to, start, end);
     this.#firstDeliveries.copyWithin(to, start, end);
     this.#lastDeliveries.copyWithin(to, start, end);
-    this.#couriers.copyWithin(to, start, end);
+    this.#deliveringNodes.copyWithin(to, start, end);
     this.#deliveredMs.copyWithin(to, start, end);
     this.#messageUs.copyWithin(to, start, end);
     this.#attempts.copyWithin(to, start, end);
@@ -211,7 +215,7 @@ export class AckPending {
     this.#peak = 0;
     if (!isOversized) return;
     this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
-    this.#couriers = EMPTY_LISTS;
+    this.#deliveringNodes = EMPTY_LISTS;
     this.#attempts = EMPTY_COUNTS;
   }
 
@@ -235,7 +239,7 @@ export class AckPending {
     copy.#seqs = this.#seqs.slice(head, tail);
     copy.#firstDeliveries = this.#firstDeliveries.slice(head, tail);
     copy.#lastDeliveries = this.#lastDeliveries.slice(head, tail);
-    copy.#couriers = this.#couriers.slice(head, tail);
+    copy.#deliveringNodes = this.#deliveringNodes.slice(head, tail);
     copy.#deliveredMs = this.#deliveredMs.slice(head, tail);
     copy.#messageUs = this.#messageUs.slice(head, tail);
     copy.#attempts = this.#attempts.slice(head, tail);
@@ -253,7 +257,7 @@ export class AckPending {
     const seqs = grow ? new Float64Array(next) : this.#seqs;
     const firstDeliveries = grow ? new Float64Array(next) : this.#firstDeliveries;
     const lastDeliveries = grow ? new Float64Array(next) : this.#lastDeliveries;
-    const couriers = grow ? new Array<string>(next).fill(NO_COURIERS) : this.#couriers;
+    const deliveringNodes = grow ? new Array<string>(next).fill(NO_DELIVERING_NODES) : this.#deliveringNodes;
     const deliveredMs = grow ? new Float64Array(next) : this.#deliveredMs;
     const messageUs = grow ? new Float64Array(next) : this.#messageUs;
     const attempts = grow ? new Uint32Array(next) : this.#attempts;
@@ -263,7 +267,7 @@ export class AckPending {
       seqs[to] = this.#seqs[at]!;
       firstDeliveries[to] = this.#firstDeliveries[at]!;
       lastDeliveries[to] = this.#lastDeliveries[at]!;
-      couriers[to] = this.#couriers[at]!;
+      deliveringNodes[to] = this.#deliveringNodes[at]!;
       deliveredMs[to] = this.#deliveredMs[at]!;
       messageUs[to] = this.#messageUs[at]!;
       attempts[to] = this.#attempts[at]!;
@@ -272,7 +276,7 @@ export class AckPending {
     this.#seqs = seqs;
     this.#firstDeliveries = firstDeliveries;
     this.#lastDeliveries = lastDeliveries;
-    this.#couriers = couriers;
+    this.#deliveringNodes = deliveringNodes;
     this.#deliveredMs = deliveredMs;
     this.#messageUs = messageUs;
     this.#attempts = attempts;

@@ -1,12 +1,12 @@
 /**
  * Works out which of a consumer's unacknowledged deliveries never reached a client, as after a change of leader. It
- * compares them with the last delivery that each client's node (its *courier*) reports to have passed on.
+ * compares them with the last delivery that each client's node (the *delivering node*) reports to have passed on.
  */
 import {
   mayHavePassed,
-  NO_COURIERS,
-  type CourierReport,
-  COURIER_SEPARATOR,
+  NO_DELIVERING_NODES,
+  type DeliveryReport,
+  NODE_SEPARATOR,
 } from '../../base/delivery/delivery-stamp.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import type { Ledger } from '../state/ledger.ts';
@@ -16,33 +16,34 @@ export class ArrivalCheck {
   /** The deliveries up to this consumer sequence had been sent, if at all, when the check began. */
   readonly through: number;
   readonly unanswered = new Set<string>();
-  readonly #reports = new Map<string, CourierReport>();
+  readonly #reports = new Map<string, DeliveryReport>();
 
-  /** Checks the pending deliveries: all, or only those that went to the courier `only`. */
+  /** Checks the pending deliveries: all, or only those that went to the delivering node `only`. */
   constructor({ state, sentConsumerSeq }: Ledger, only: string | undefined) {
     const { pending } = state;
     this.consumerId = state.id;
     this.through = sentConsumerSeq;
     const lists = new Set<string>();
-    for (let at = pending.head, last = NO_COURIERS; at < pending.tail; at++) {
-      if (pending.couriersAt(at) !== last && this.#covers(state, at)) lists.add((last = pending.couriersAt(at)));
+    for (let at = pending.head, last = NO_DELIVERING_NODES; at < pending.tail; at++) {
+      if (pending.deliveringNodesAt(at) !== last && this.#covers(state, at))
+        lists.add((last = pending.deliveringNodesAt(at)));
     }
     for (const list of lists) {
       if (only !== undefined && list !== only) continue;
-      for (const courier of list.split(COURIER_SEPARATOR)) this.unanswered.add(courier);
+      for (const deliveringNode of list.split(NODE_SEPARATOR)) this.unanswered.add(deliveringNode);
     }
   }
 
-  /** Notes the answer of a courier, and returns the messages that are now known to have reached no client. */
-  answered({ state }: Ledger, courier: string, report: CourierReport): number[] {
+  /** Notes the answer of a delivering node, and returns the messages that are now known to have reached no client. */
+  answered({ state }: Ledger, deliveringNode: string, report: DeliveryReport): number[] {
     const { pending } = state;
-    this.unanswered.delete(courier);
-    this.#reports.set(courier, report);
+    this.unanswered.delete(deliveringNode);
+    this.#reports.set(deliveringNode, report);
     const missing: number[] = [];
-    const answersOfList = new Map<string, (CourierReport | undefined)[]>();
+    const answersOfList = new Map<string, (DeliveryReport | undefined)[]>();
     for (let at = pending.head; at < pending.tail; at++) {
       if (!this.#covers(state, at)) continue;
-      const list = pending.couriersAt(at);
+      const list = pending.deliveringNodesAt(at);
       if (!answersOfList.has(list)) answersOfList.set(list, this.#answersOf(list));
       if (hasPassedNone(answersOfList.get(list)!, pending.lastDeliveryAt(at))) missing.push(pending.seqAt(at));
     }
@@ -50,17 +51,17 @@ export class ArrivalCheck {
   }
 
   #covers({ pending }: Ledger['state'], at: number): boolean {
-    const list = pending.couriersAt(at);
-    const hasCouriers = list !== NO_COURIERS && list !== NOT_RECEIVED;
-    return pending.attemptsAt(at) > 0 && hasCouriers && pending.lastDeliveryAt(at) <= this.through;
+    const list = pending.deliveringNodesAt(at);
+    const hasDeliveringNodes = list !== NO_DELIVERING_NODES && list !== NOT_RECEIVED;
+    return pending.attemptsAt(at) > 0 && hasDeliveringNodes && pending.lastDeliveryAt(at) <= this.through;
   }
 
-  #answersOf(list: string): (CourierReport | undefined)[] {
-    return list.split(COURIER_SEPARATOR).map((courier) => this.#reports.get(courier));
+  #answersOf(list: string): (DeliveryReport | undefined)[] {
+    return list.split(NODE_SEPARATOR).map((deliveringNode) => this.#reports.get(deliveringNode));
   }
 }
 
-function hasPassedNone(answers: readonly (CourierReport | undefined)[], consumerSeq: number): boolean {
+function hasPassedNone(answers: readonly (DeliveryReport | undefined)[], consumerSeq: number): boolean {
   for (const answer of answers) if (answer === undefined || mayHavePassed(answer, consumerSeq)) return false;
   return true;
 }

@@ -11,7 +11,7 @@ const NO_MESSAGE = emptyStoredMessage();
 export class Delivery implements MessageRun<StoredMessage> {
   target: DeliveryTarget | undefined;
   /** True if the log names the nodes that pass the messages on, which then need their stamps. */
-  hasCouriers = false;
+  hasDeliveringNodes = false;
   /** The place of `message`. Undefined unless the consumer repeats unconfirmed deliveries. */
   place: SeriesPlace | undefined;
   /** The messages as they must be sent. */

@@ -9,7 +9,7 @@
 import { byteString } from '../../base/text/byte-string.ts';
 import { Cache } from '../../base/collections/cache.ts';
 import type { Denial } from '../../base/delivery/delivery-denial.ts';
-import { COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
+import { NODE_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import { NOT_RECEIVED } from '../acks/ack-pending.ts';
 import type { AckTokens } from '../acks/ack-subject.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
@@ -53,8 +53,8 @@ export class Denials {
   reported({ seq, consumerSeq }: AckTokens, { bytes, inbox, queue }: Denial, nowMs: number): void {
     const { pending, config } = this.#ledger.state;
     const at = pending.find(seq);
-    if (at < 0 || pending.lastDeliveryAt(at) !== consumerSeq || pending.couriersAt(at) === NOT_RECEIVED) return;
-    if (pending.couriersAt(at).includes(COURIER_SEPARATOR) && queue !== byteString(config.deliverGroup)) return;
+    if (at < 0 || pending.lastDeliveryAt(at) !== consumerSeq || pending.deliveringNodesAt(at) === NOT_RECEIVED) return;
+    if (pending.deliveringNodesAt(at).includes(NODE_SEPARATOR) && queue !== byteString(config.deliverGroup)) return;
     const request =
       this.#pulls.all.find(({ target }) => target.subject === inbox) ?? this.#ledger.held.requestOf(inbox);
     this.add(seq, request?.worker ?? this.#workers.get(inbox) ?? inbox, nowMs);

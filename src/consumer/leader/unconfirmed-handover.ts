@@ -12,12 +12,12 @@
  * starts from the log.
  */
 import { nextSlice } from '../../base/concurrency/slices.ts';
-import { COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
+import { NODE_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { byteString } from '../../base/text/byte-string.ts';
 import { orderedKind } from '../config/ordered-consumer.ts';
 import { NEXT_TERM_MS } from '../time-limits.ts';
-import type { CourierPort, DeliveryTarget, Outlet, SentPosition } from '../types.ts';
+import type { DeliveringNodePort, DeliveryTarget, Outlet, SentPosition } from '../types.ts';
 import type { Consumer } from './consumer.ts';
 
 /** A follower opens a target for each position of a call, in one turn. */
@@ -28,19 +28,19 @@ const WATCH_ONLY = 0;
 /** Tells the `voters` how far the consumers have sent. Call it once they begin no further delivery. */
 export async function passOnUnconfirmed(
   consumers: Iterable<Consumer>,
-  handover: { port: CourierPort; runtime: Runtime; term: number; voters: readonly string[] },
+  handover: { port: DeliveringNodePort; runtime: Runtime; term: number; voters: readonly string[] },
 ): Promise<void> {
   const { port, runtime, term, voters } = handover;
   const readers = [...consumers].filter(hasUnconfirmed).map((consumer) => {
-    const { ledger, pushCouriers } = consumer.core;
+    const { ledger, pushDeliveringNodes } = consumer.core;
     const { id, config, deliveredConsumerSeq: consumerSeq, deliveredStreamSeq: seq } = ledger.state;
     const position = { consumerId: id, subject: config.deliverSubject, consumerSeq, seq };
-    return { consumer, ledger, position, couriers: pushCouriers.split(COURIER_SEPARATOR) };
+    return { consumer, ledger, position, deliveringNodes: pushDeliveringNodes.split(NODE_SEPARATOR) };
   });
   if (readers.length === 0) return;
   // The last messages leave at the end of this turn. They must reach the readers' nodes before the next leader's do.
   await nextSlice(runtime);
-  const reached = await port.reachedCouriers(new Set(readers.flatMap(({ couriers }) => couriers)));
+  const reached = await port.reachedNodes(new Set(readers.flatMap(({ deliveringNodes }) => deliveringNodes)));
   let followers = voters;
   const passOn = async (positions: readonly SentPosition[]): Promise<void> => {
     for (let at = 0; at < positions.length; at += POSITIONS_PER_CALL)
@@ -48,7 +48,9 @@ export async function passOnUnconfirmed(
   };
   const hasStayed = ({ consumer, ledger }: (typeof readers)[number]): boolean =>
     consumer.core.ledger === ledger && isBeingRead(consumer);
-  const offered = readers.filter((reader) => hasStayed(reader) && reader.couriers.every((each) => reached.has(each)));
+  const offered = readers.filter(
+    (reader) => hasStayed(reader) && reader.deliveringNodes.every((each) => reached.has(each)),
+  );
   // This node watches the subscribers until the followers do. So a follower gets the positions only after it has answered.
   await passOn(offered.map(({ position }) => ({ ...position, consumerSeq: WATCH_ONLY })));
   await passOn(offered.filter(hasStayed).map(({ position }) => position));

@@ -1,6 +1,6 @@
 /** Applies the deliveries and acks in a committed log entry to the replicated state of their consumer. */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
-import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
+import { NO_DELIVERING_NODES } from '../../base/delivery/delivery-stamp.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
 import type { ProgressSteps } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
@@ -18,15 +18,15 @@ export interface Replica {
 export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica: Replica): ProgressSteps {
   const { stream, digest, release } = replica;
   const acks = state.config.ackPolicy !== 'none';
-  let couriers = NO_COURIERS;
+  let deliveringNodes = NO_DELIVERING_NODES;
   return {
-    couriers: (list) => {
-      couriers = list;
+    deliveringNodes: (list) => {
+      deliveringNodes = list;
     },
     deliver: (seq, count, atMs) => {
       state.lastDeliveryUs = entryUs;
       for (let next = seq; next < seq + count; next++) {
-        state.deliver(next, atMs, 0, couriers);
+        state.deliver(next, atMs, 0, deliveringNodes);
         // The message left the stream after the leader had delivered it, so its ack is no longer needed.
         if (acks && !stream.isLive(next as Seq)) state.finish(next);
         else if (!acks) release(next);
@@ -34,14 +34,14 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     },
     redeliver: (seq, count, atMs) => {
       state.lastDeliveryUs = entryUs;
-      for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs, couriers);
+      for (let next = seq; next < seq + count; next++) state.redeliver(next, atMs, deliveringNodes);
     },
     resend: (seq, atMs) => {
       state.lastDeliveryUs = entryUs;
-      state.resend(seq, atMs, couriers);
+      state.resend(seq, atMs, deliveringNodes);
     },
     redirect: (seq) => {
-      state.redirect(seq, couriers);
+      state.redirect(seq, deliveringNodes);
     },
     finish: (seq, count) => {
       state.lastAckUs = entryUs;

@@ -9,7 +9,7 @@
  * previous step.
  */
 import { ByteWriter, type ByteReader } from '../../base/bytes/byte-cursors.ts';
-import { NO_COURIERS } from '../../base/delivery/delivery-stamp.ts';
+import { NO_DELIVERING_NODES } from '../../base/delivery/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
 import type { DeadReason, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
@@ -46,7 +46,7 @@ const STEP = {
   handOut: 20,
   giveBack: 21,
   explain: 22,
-  couriers: 23,
+  deliveringNodes: 23,
   resend: 24,
   redirect: 25,
   scheduleReplay: 26,
@@ -78,8 +78,8 @@ export interface ProgressSteps {
   handOut(seq: number, worker: string): void;
   giveBack(seq: number, retryMs: number): void;
   explain(seq: number, detail: string): void;
-  /** Names the couriers for the following steps of the entry. Before that, there are none. */
-  couriers(list: string): void;
+  /** Names the delivering nodes for the following steps of the entry. Before that, there are none. */
+  deliveringNodes(list: string): void;
   resend(seq: number, atMs: number): void;
   redirect(seq: number): void;
   takeBack(consumerSeq: number, seq: number): void;
@@ -100,7 +100,7 @@ export class ProgressLog {
   #openSeq = 0;
   #openCount = 0;
   #openMs = 0;
-  #couriers = NO_COURIERS;
+  #deliveringNodes = NO_DELIVERING_NODES;
 
   get empty(): boolean {
     return this.#openKind === 0 && this.#writer.length === 0;
@@ -229,10 +229,10 @@ export class ProgressLog {
   }
 
   /** Call it before each `deliver`, `redeliver`, `resend` and `redirect`. */
-  couriers(list: string): void {
-    if (list === this.#couriers) return;
-    this.#couriers = list;
-    this.#step(STEP.couriers);
+  deliveringNodes(list: string): void {
+    if (list === this.#deliveringNodes) return;
+    this.#deliveringNodes = list;
+    this.#step(STEP.deliveringNodes);
     this.#writer.sizedText(list);
   }
 
@@ -274,7 +274,7 @@ export class ProgressLog {
   /** Drops all steps. */
   clear(): void {
     this.#openKind = 0;
-    this.#couriers = NO_COURIERS;
+    this.#deliveringNodes = NO_DELIVERING_NODES;
     this.#writer.clear();
     this.#lastSeq = 0;
     this.#lastMs = 0;
@@ -399,8 +399,8 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
       case STEP.explain:
         steps.explain((lastSeq += reader.signed()), reader.sizedText());
         break;
-      case STEP.couriers:
-        steps.couriers(reader.sizedText());
+      case STEP.deliveringNodes:
+        steps.deliveringNodes(reader.sizedText());
         break;
       case STEP.resend:
         steps.resend((lastSeq += reader.signed()), (lastMs += reader.signed()));

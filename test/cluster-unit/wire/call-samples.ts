@@ -63,9 +63,9 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
     { group, consumerIds: [1, 2, 3] },
     { group, consumerIds: [2] },
   ],
-  witness: [
-    { group, witness: 'abcdefg', term: 3, consumerIds: [1, 2, 3] },
-    { marks: [0, index, Infinity], gaps: [0, 0, 3, 7, 0, 0] },
+  arrivals: [
+    { group, deliveringNode: 'abcdefg', term: 3, consumerIds: [1, 2, 3] },
+    { highWaterMarks: [0, index, Infinity], gaps: [0, 0, 3, 7, 0, 0] },
   ],
   join: [{}, metaGroup],
   observe: [{}, metaGroup],

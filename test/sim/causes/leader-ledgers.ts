@@ -39,7 +39,7 @@ const NOT_COPIED = [...DERIVED, 'initial', 'sentTimes'];
 const mayDiffer: MayDiffer = (field, ahead, logged) =>
   APART.includes(field) ||
   (DERIVED.includes(field) && logged === undefined) ||
-  (field === 'couriers' && ahead === NOT_RECEIVED) ||
+  (field === 'deliveringNodes' && ahead === NOT_RECEIVED) ||
   (MAY_LEAD.includes(field) && Number(ahead ?? 0) >= Number(logged ?? 0));
 
 export function watchLedgers(consumers: ConsumerSet, history: History): void {

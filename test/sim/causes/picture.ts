@@ -84,16 +84,16 @@ rule(ConsumerRegistry, {
 rule(InterestSweep, { without: '#stream #consumers' });
 rule(ReplicatedConsumer, { without: 'formerFilters' });
 rule(AckPending, {
-  without: `#seqs #firstDeliveries #lastDeliveries #couriers #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
+  without: `#seqs #firstDeliveries #lastDeliveries #deliveringNodes #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
   content(pending) {
     const positions = Array.from({ length: pending.tail - pending.head }, (_, at) => pending.head + at);
     const columns = ['seq', 'attempts', 'firstDelivery'] as const;
-    // The number of the last delivery only serves to question its couriers.
-    const asked = (at: number) => (pending.couriersAt(at) === '' ? '' : pending.lastDeliveryAt(at));
+    // The number of the last delivery only serves to question its delivering nodes.
+    const asked = (at: number) => (pending.deliveringNodesAt(at) === '' ? '' : pending.lastDeliveryAt(at));
     const row = (at: number) => ({
       row: columns.map((column) => pending[`${column}At`](at)).join(),
       lastDelivery: asked(at),
-      couriers: pending.couriersAt(at),
+      deliveringNodes: pending.deliveringNodesAt(at),
       deliveredMs: pending.deliveredMsAt(at),
       messageUs: pending.messageUsAt(at),
     });

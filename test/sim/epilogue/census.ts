@@ -24,15 +24,15 @@ const BOUNDED = [
   // until the next round of balancing
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led DisplacedLeaders.',
   // arrays that are cut only when they are mostly unused
-  'AckPending.#couriers RedeliveryQueue.#seqs GroupQueue.',
+  'AckPending.#deliveringNodes RedeliveryQueue.#seqs GroupQueue.',
   // by pair of nodes, until the late beats between them have faded
   'Fitness.vitals.lateBeats Fitness.#heard.lateBeats Fitness.#peers.vitals.lateBeats',
   // by node, by account or by consumer, and built when first needed
-  'Load. StoreTotals. LocalUsage. CarriedStream.consumers CarriedStream.byName',
+  'Load. StoreTotals. LocalUsage. PassedStream.consumers PassedStream.byName',
 ].flatMap((line) => line.split(' '));
 /** Beginnings of the places that get an item for each peer, account or open file when that is first used. */
 const FEW = [
-  'Courier.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers Calls.#closings',
+  'DeliveringNode.#lastBreaks KnownNodes.#failures MessageOutbox.#queues MessageUrgency.#sent SentFrames.#sent Calls.#handlers Calls.#closings',
   'SubmissionExchange.#outstanding SubmissionExchange.#refusing SubmissionExchange.#answered ConsumerGateway. NodeLinks.#routineReasons LimitedLog.',
   'AccountTraffic.#closed Api.#totals Advisories.#auditRoutes CatalogueState.#sorted Generations. SmallMap. MatchResult.',
   'AccountSubjects. RouteWatch.#routes.reached MemoryArena.#idle RoutedFrameReader. Duplex. Segment. BatchLog. ValueIndex.#liveBytes ValueIndex.#valuesEnd timers:()=>{this.#tickTimer',

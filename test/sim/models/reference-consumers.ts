@@ -150,7 +150,7 @@ export class ReferenceConsumers {
       raiseFloor: (consumerSeq, streamSeq) => {
         consumer.raiseFloorTo({ consumerSeq, streamSeq });
       },
-      couriers: ignored,
+      deliveringNodes: ignored,
       redirect: ignored,
       scheduleReplay: ignored,
       touch: ignored,

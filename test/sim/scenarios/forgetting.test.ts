@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
 import type { NodeInfo } from '../../../src/cluster/index.ts';
 import { FORGET_REMOVED_MS } from '../../../src/cluster/time-limits.ts';
-import { Courier } from '../../../src/jetstream/consume/courier.ts';
+import { DeliveringNode } from '../../../src/jetstream/consume/delivering-node.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import { addConsumer, addStream, api, fetch } from '../clients/jetstream.ts';
 import { objectsOf } from '../epilogue/server-objects.ts';
@@ -81,10 +81,13 @@ scenario(
       assert.equal((await fetch(world, client, { consumer, batch: 1, expiresMs: 1000 })).length, 1);
       if (id > 1) assert.ok(await api(client, `CONSUMER.DELETE.${consumer}`));
     }
-    const courier = partOf(node, Courier)!;
+    const deliveringNode = partOf(node, DeliveringNode)!;
     const { group } = partOf(node, ClusteredNode)!.catalogue.stream('APP', 'S')!;
-    const marks = courier.report(group, 0, ids).map(({ mark }) => mark);
-    assert.equal(marks[0], 1);
-    assert.ok(marks.filter((mark) => mark > 0).length <= 16, `the courier has the marks ${marks.join()}`);
+    const highWaterMarks = deliveringNode.report(group, 0, ids).map(({ highWaterMark }) => highWaterMark);
+    assert.equal(highWaterMarks[0], 1);
+    assert.ok(
+      highWaterMarks.filter((each) => each > 0).length <= 16,
+      `the node has the high-water marks ${highWaterMarks.join()}`,
+    );
   },
 );

@@ -157,7 +157,7 @@ async function oneSubscriber(stage: Stage): Promise<Places & { readonly client: 
 const attemptsOf = (got: readonly Delivery[]): number[][] => got.map(({ seq, attempt }) => [seq, attempt]);
 
 scenario(
-  'a delivery that arrives after its courier has reported it missing is dropped',
+  'a delivery that arrives after its delivering node has reported it missing is dropped',
   { nodes: 3 },
   async (stage) => {
     const { world } = stage;
@@ -191,34 +191,38 @@ scenario('a delivery that a broken link has lost is made again by the same leade
   assert.deepEqual([attemptsOf(got), await leaderOf(stage)], [[[1, 1]], leader]);
 });
 
-scenario('a slow courier is heard, although later deliveries have passed it since', { nodes: 4 }, async (stage) => {
-  const { world, operator } = stage;
-  await stage.addStream('S', { subjects: ['job'] });
-  await stage.addConsumer('S.C', { deliver_subject: 'to', max_deliver: 2 });
-  const members = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
-  const [leader, ...followers] = members.map((name) => world.node(name)) as [ServerNode, ServerNode, ServerNode];
-  const home = world.nodes.find(({ name }) => !members.includes(name))!;
-  const got: Delivery[] = [];
-  stage.client('worker', { node: home, stays: true }).subscribe('to', (message) => got.push(deliveryOf(message)));
-  const publisher = stage.client('publisher', { node: followers[0], stays: true });
-  // The delay grows in steps, so that the link never seems silent.
-  for (let delayMs = 100; delayMs <= 1_200; delayMs += 100) {
-    for (const { host } of followers) world.network.path(home.host, host).extraDelayMs = delayMs;
-    await world.sleep(200);
-  }
-  world.network.cut(leader.host, home.host);
-  await store(stage, publisher);
-  await world.sleep(100);
-  leader.cutPower();
-  await store(stage, publisher);
-  await world.within(5_000, 'the first job arrives', () => got.some(({ seq }) => seq === 1));
-  assert.deepEqual(attemptsOf(got).slice(0, 2), [
-    [2, 1],
-    [1, 1],
-  ]);
-});
+scenario(
+  'a slow delivering node is heard, although later deliveries have passed it since',
+  { nodes: 4 },
+  async (stage) => {
+    const { world, operator } = stage;
+    await stage.addStream('S', { subjects: ['job'] });
+    await stage.addConsumer('S.C', { deliver_subject: 'to', max_deliver: 2 });
+    const members = await stage.eventually('S is settled', () => settledMembers(operator.admin, 'S'));
+    const [leader, ...followers] = members.map((name) => world.node(name)) as [ServerNode, ServerNode, ServerNode];
+    const home = world.nodes.find(({ name }) => !members.includes(name))!;
+    const got: Delivery[] = [];
+    stage.client('worker', { node: home, stays: true }).subscribe('to', (message) => got.push(deliveryOf(message)));
+    const publisher = stage.client('publisher', { node: followers[0], stays: true });
+    // The delay grows in steps, so that the link never seems silent.
+    for (let delayMs = 100; delayMs <= 1_200; delayMs += 100) {
+      for (const { host } of followers) world.network.path(home.host, host).extraDelayMs = delayMs;
+      await world.sleep(200);
+    }
+    world.network.cut(leader.host, home.host);
+    await store(stage, publisher);
+    await world.sleep(100);
+    leader.cutPower();
+    await store(stage, publisher);
+    await world.within(5_000, 'the first job arrives', () => got.some(({ seq }) => seq === 1));
+    assert.deepEqual(attemptsOf(got).slice(0, 2), [
+      [2, 1],
+      [1, 1],
+    ]);
+  },
+);
 
-scenario('a node that has restarted is no courier: the job waits for its ack wait', { nodes: 3 }, async (stage) => {
+scenario('a node that has restarted cannot report: the job waits for its ack wait', { nodes: 3 }, async (stage) => {
   const { world } = stage;
   const { leader, home, client, got } = await oneSubscriber(stage);
   await store(stage, client);
@@ -472,7 +476,7 @@ scenario(
     const mend = world.network.cut(leader.host, home.host);
     await store(stage, publisher);
     await world.sleep(100);
-    // A new leader would ask the courier, and make the delivery again.
+    // A new leader would ask the delivering node, and make the delivery again.
     third.kill();
     // The pull expires after 5 s, and the worker gives it up after 7 s.
     await world.sleep(4_500);

@@ -59,7 +59,7 @@ export class Worker {
   }
 
   /** False once its own node has failed: then no server knows what it has received. */
-  get hasCourier(): boolean {
+  get hasDeliveringNode(): boolean {
     return this.client.hasStayed;
   }
 
@@ -157,8 +157,8 @@ export const workers: Workload = async (stage) => {
     for (const worker of crew) {
       const lacking = (): number | undefined => publishes.acknowledged().find(({ seq }) => !worker.got.has(seq!))?.seq;
       const what = (): string => `${worker.client.name} on ${worker.client.node.name} gets job ${lacking()}`;
-      await stage.eventually(what, () => !worker.hasCourier || lacking() === undefined);
-      if (worker.hasCourier) history.count('workers that never waited');
+      await stage.eventually(what, () => !worker.hasDeliveringNode || lacking() === undefined);
+      if (worker.hasDeliveringNode) history.count('workers that never waited');
     }
   };
 };

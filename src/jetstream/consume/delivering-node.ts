@@ -1,32 +1,32 @@
 /**
  * Records which deliveries this node has passed on to its clients, so that it can later tell a leader which ones never
- * arrived: the node is their courier (base/delivery/delivery-stamp.ts). For each consumer it keeps the highest consumer sequence
- * that it has passed on to its clients. A leader sends in that order, so a later delivery has not arrived.
- * A leader may be replaced before it has got the answer, and its own deliveries have then raised that mark. For the next
- * leader, the courier also keeps the latest gap that a change of leader has left.
+ * arrived: it is their delivering node (base/delivery/delivery-stamp.ts). For each consumer it keeps the highest
+ * consumer sequence that it has passed on to its clients. A leader sends in that order, so a later delivery has not
+ * arrived. A leader may be replaced before it has got the answer, and its own deliveries have then raised that
+ * high-water mark. For the next leader, this node also keeps the latest gap that a change of leader has left.
  *
  * Once this node has heard from the leader of a term, it drops the messages of earlier terms. So a delivery that it has
  * reported as missing can't arrive after all. Such a late message comes over a link that has lasted since. Over a newer
  * one, an earlier term means that the stream has begun again, as one with a single replica does on a new disk.
  */
 import type { NodeId } from '../../base/brand.ts';
-import type { DeliveryStamp, CourierReport } from '../../base/delivery/delivery-stamp.ts';
+import type { DeliveryStamp, DeliveryReport } from '../../base/delivery/delivery-stamp.ts';
 import type { StampWatcher } from '../../router/index.ts';
 
-/** At this number of consumers the node forgets them all. It is a courier for each again from its next message on. */
+/** At this number of consumers the node forgets them all. It can vouch for each again from its next message on. */
 const MAX_CONSUMERS = 100_000;
-/** No node reports a deletion. So the courier asks for a stream's deleted consumers whenever their number has doubled. */
+/** No node reports a deletion. So this one asks for a stream's deleted consumers whenever their number has doubled. */
 const FIRST_REVIEW_AT = 16;
 
-export interface CourierSources {
+export interface DeliveringNodeSources {
   /** See `WatchedCatalogue.isGone`. */
   readonly isGone: (group: number) => boolean;
   /** Finds out which of these consumers were deleted, and later passes them to `forgetConsumers`. It may fail to. */
   readonly review: (group: number, consumerIds: readonly number[]) => void;
 }
 
-class CarriedConsumer implements CourierReport {
-  mark = 0;
+class PassedConsumer implements DeliveryReport {
+  highWaterMark = 0;
   gapAfter = 0;
   gapBefore = 0;
   /** The term of the last delivery. */
@@ -38,39 +38,39 @@ class CarriedConsumer implements CourierReport {
   }
 
   passed(term: number, consumerSeq: number): void {
-    if (term !== this.#term && consumerSeq > this.mark + 1) {
-      this.gapAfter = this.mark;
+    if (term !== this.#term && consumerSeq > this.highWaterMark + 1) {
+      this.gapAfter = this.highWaterMark;
       this.gapBefore = consumerSeq;
     } else if (consumerSeq > this.gapAfter && consumerSeq < this.gapBefore) {
       // A new leader uses the sequences again that its predecessor has not recorded.
       this.gapBefore = consumerSeq;
     }
     this.#term = term;
-    if (consumerSeq > this.mark) this.mark = consumerSeq;
+    if (consumerSeq > this.highWaterMark) this.highWaterMark = consumerSeq;
   }
 }
 
-class CarriedStream {
+class PassedStream {
   term = 0;
   /** The number of broken links when this node first heard of the term. */
   breaksAtTerm = 0;
   /** By the consumer's id. */
-  readonly consumers = new Map<number, CarriedConsumer>();
-  /** A consumer up to this id may have had messages, although it has no mark. */
+  readonly consumers = new Map<number, PassedConsumer>();
+  /** A consumer up to this id may have had messages, although it has no high-water mark. */
   forgottenThroughId = 0;
   /** The number of consumers at which they are reviewed next. */
   reviewAt = FIRST_REVIEW_AT;
 }
 
-export class Courier implements StampWatcher {
-  readonly #streams = new Map<number, CarriedStream>();
+export class DeliveringNode implements StampWatcher {
+  readonly #streams = new Map<number, PassedStream>();
   #consumers = 0;
   #breaks = 0;
   /** The value of `#breaks` after the link to each node last broke. */
   readonly #lastBreaks = new Map<NodeId | undefined, number>();
-  readonly #sources: CourierSources;
+  readonly #sources: DeliveringNodeSources;
 
-  constructor(sources: CourierSources) {
+  constructor(sources: DeliveringNodeSources) {
     this.#sources = sources;
   }
 
@@ -92,7 +92,7 @@ export class Courier implements StampWatcher {
     let consumer = stream.consumers.get(consumerId);
     if (consumer === undefined) {
       if (++this.#consumers > MAX_CONSUMERS) this.#forgetAll();
-      consumer = new CarriedConsumer(consumerId <= stream.forgottenThroughId ? term : 0);
+      consumer = new PassedConsumer(consumerId <= stream.forgottenThroughId ? term : 0);
       stream.consumers.set(consumerId, consumer);
       if (stream.consumers.size >= stream.reviewAt) {
         stream.reviewAt *= 2;
@@ -103,11 +103,15 @@ export class Courier implements StampWatcher {
   }
 
   /** Answers the leader of `term`. */
-  report(group: number, term: number, consumerIds: readonly number[]): CourierReport[] {
-    const { consumers, forgottenThroughId } = this.#heardOf(group, term) ?? new CarriedStream();
+  report(group: number, term: number, consumerIds: readonly number[]): DeliveryReport[] {
+    const { consumers, forgottenThroughId } = this.#heardOf(group, term) ?? new PassedStream();
     return consumerIds.map((id) => {
-      const { mark = id <= forgottenThroughId ? Infinity : 0, gapAfter = 0, gapBefore = 0 } = consumers.get(id) ?? {};
-      return { mark, gapAfter, gapBefore };
+      const {
+        highWaterMark = id <= forgottenThroughId ? Infinity : 0,
+        gapAfter = 0,
+        gapBefore = 0,
+      } = consumers.get(id) ?? {};
+      return { highWaterMark, gapAfter, gapBefore };
     });
   }
 
@@ -126,11 +130,11 @@ export class Courier implements StampWatcher {
   }
 
   /** Undefined if the stream is gone. */
-  #heardOf(group: number, term: number): CarriedStream | undefined {
+  #heardOf(group: number, term: number): PassedStream | undefined {
     let stream = this.#streams.get(group);
     if (stream === undefined) {
       if (this.#sources.isGone(group)) return undefined;
-      this.#streams.set(group, (stream = new CarriedStream()));
+      this.#streams.set(group, (stream = new PassedStream()));
     }
     if (term > stream.term) {
       stream.term = term;

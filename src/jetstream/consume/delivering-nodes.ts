@@ -1,21 +1,21 @@
 /**
- * Lets a stream's leader ask the couriers, the nodes that pass its deliveries to clients, which deliveries have
- * arrived. It also gives each courier its name. A courier keeps its marks in memory (courier.ts), so its name
- * is that of a process: a restarted node is another courier.
+ * Lets a stream's leader ask the nodes that pass its deliveries to clients which deliveries have
+ * arrived. It also names these *delivering nodes*. Each keeps its high-water marks in memory (delivering-node.ts), so
+ * its name is that of a process: a restarted node has another.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { settleAll } from '../../base/caught-bugs.ts';
-import { NO_COURIERS, COURIER_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
+import { NO_DELIVERING_NODES, NODE_SEPARATOR } from '../../base/delivery/delivery-stamp.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import { type ClusterNode, peersToAsk } from '../../cluster/index.ts';
-import type { CourierPort } from '../../consumer/index.ts';
+import type { DeliveringNodePort } from '../../consumer/index.ts';
 import type { GroupId } from '../../raft/index.ts';
 import type { RouteHandle, Router } from '../../router/index.ts';
 import type { LocalStreams } from '../local-streams.ts';
-import { COURIER_ANSWER_MS } from '../time-limits.ts';
-import { Courier } from './courier.ts';
+import { ARRIVAL_ANSWER_MS } from '../time-limits.ts';
+import { DeliveringNode } from './delivering-node.ts';
 
 /** Names stand in the log, so they have only the first characters of a process's random id. */
 const NAME_CHARS = 7;
@@ -27,19 +27,19 @@ interface Options {
   readonly runtime: Pick<Runtime, 'soon'>;
 }
 
-export class Couriers {
+export class DeliveringNodes {
   readonly #cluster: ClusterNode;
-  readonly #own: Courier;
-  /** The nodes whose version can be a courier. */
+  readonly #own: DeliveringNode;
+  /** The name of each node's present process. */
   readonly #names = new Map<NodeId, string>();
   /** The nodes whose link has been up since it last broke. Every failed attempt to connect is reported as a loss too. */
   readonly #linked = new Set<NodeId>();
 
   constructor({ cluster, router, streams, runtime }: Options) {
     this.#cluster = cluster;
-    this.#own = new Courier({
+    this.#own = new DeliveringNode({
       isGone: (group) => cluster.catalogue.isGone(group as GroupId),
-      // The courier asks in the middle of a delivery.
+      // This is called in the middle of a delivery.
       review: (group, consumerIds) => {
         runtime.soon(() => void this.#forgetDeleted(group as GroupId, consumerIds));
       },
@@ -57,13 +57,13 @@ export class Couriers {
     cluster.onNodesChange(() => {
       const before = reachable;
       reachable = this.#readNames();
-      if (reachable !== before) for (const { consumers } of streams.all()) consumers.term?.couriersChanged();
+      if (reachable !== before) for (const { consumers } of streams.all()) consumers.term?.deliveringNodesChanged();
     });
     cluster.interest?.onLost((node) => {
       const name = this.#names.get(node);
       if (!this.#linked.delete(node) || name === undefined) return;
       this.#own.linkBroke(node);
-      for (const { consumers } of streams.all()) consumers.term?.couriersChanged(name);
+      for (const { consumers } of streams.all()) consumers.term?.deliveringNodesChanged(name);
     });
     cluster.catalogue.onChange(({ previous, current }) => {
       if (previous !== undefined && previous.group !== current?.group) this.#own.forget(previous.group);
@@ -75,47 +75,47 @@ export class Couriers {
    * leader must have them before it gives their messages to other workers.
    */
   serve(acksSent: (group: GroupId) => Promise<void>): void {
-    this.#cluster.calls.serve('witness', async ({ witness: courier, group, term, consumerIds }) => {
-      const isAsked = courier === this.#names.get(this.#cluster.node);
+    this.#cluster.calls.serve('arrivals', async ({ deliveringNode, group, term, consumerIds }) => {
+      const isAsked = deliveringNode === this.#names.get(this.#cluster.node);
       const answers = isAsked ? this.#own.report(group, term, consumerIds) : [];
       await acksSent(group);
       return {
-        marks: answers.map(({ mark }) => mark),
+        highWaterMarks: answers.map(({ highWaterMark }) => highWaterMark),
         gaps: answers.flatMap(({ gapAfter, gapBefore }) => [gapAfter, gapBefore]),
       };
     });
   }
 
-  /** The couriers of a message that takes this route now. */
+  /** The delivering nodes of a message that takes this route now. */
   along(route: RouteHandle): string {
     const names = route.lastNodes().map((node) => this.#names.get(node ?? this.#cluster.node));
-    return names.includes(undefined) ? NO_COURIERS : names.sort().join(COURIER_SEPARATOR);
+    return names.includes(undefined) ? NO_DELIVERING_NODES : names.sort().join(NODE_SEPARATOR);
   }
 
-  portFor(group: GroupId): CourierPort {
+  portFor(group: GroupId): DeliveringNodePort {
     const cluster = this.#cluster;
     return {
       group,
-      presenceOf: (courier) => {
-        const node = this.#nodeOf(courier);
+      presenceOf: (deliveringNode) => {
+        const node = this.#nodeOf(deliveringNode);
         if (node === undefined || !cluster.isUp(node)) return 'away';
         return cluster.isResponsive(node) ? 'responsive' : 'silent';
       },
-      ask: async (courier, term, consumerIds) => {
-        const question = { witness: courier, group, term, consumerIds };
-        const { marks, gaps } = await cluster.calls.call(
-          this.#nodeOf(courier)!,
-          'witness',
+      ask: async (deliveringNode, term, consumerIds) => {
+        const question = { deliveringNode, group, term, consumerIds };
+        const { highWaterMarks, gaps } = await cluster.calls.call(
+          this.#nodeOf(deliveringNode)!,
+          'arrivals',
           question,
-          COURIER_ANSWER_MS,
+          ARRIVAL_ANSWER_MS,
         );
         return consumerIds.map((_id, at) => ({
-          mark: marks[at] ?? Infinity,
+          highWaterMark: highWaterMarks[at] ?? Infinity,
           gapAfter: gaps[2 * at] ?? 0,
           gapBefore: gaps[2 * at + 1] ?? 0,
         }));
       },
-      reachedCouriers: (couriers) => this.#reached(couriers),
+      reachedNodes: (deliveringNodes) => this.#reached(deliveringNodes),
       passOn: async (voters, term, positions) => {
         const followers = peersToAsk(cluster, NODE_ANSWER_MS).filter(({ node }) => voters.includes(node));
         const question = { group, term, positions };
@@ -132,37 +132,39 @@ export class Couriers {
   }
 
   /** An echo takes the same link as the messages. */
-  async #reached(couriers: ReadonlySet<string>): Promise<Set<string>> {
+  async #reached(deliveringNodes: ReadonlySet<string>): Promise<Set<string>> {
     const cluster = this.#cluster;
     const nodes = [cluster.node];
     const echo = async ({ node, timeoutMs }: { node: NodeId; timeoutMs: number }): Promise<void> => {
       await cluster.calls.call(node, 'echo', {}, timeoutMs);
       nodes.push(node);
     };
-    const peers = peersToAsk(cluster, NODE_ANSWER_MS).filter(({ node }) => couriers.has(this.#names.get(node) ?? ''));
+    const peers = peersToAsk(cluster, NODE_ANSWER_MS).filter(({ node }) =>
+      deliveringNodes.has(this.#names.get(node) ?? ''),
+    );
     await settleAll(peers.map(echo));
     return new Set(nodes.flatMap((node) => this.#names.get(node) ?? []));
   }
 
-  /** Without an answer, the courier keeps the consumers until its next review. */
+  /** Without an answer, this node keeps the consumers until its next review. */
   async #forgetDeleted(group: GroupId, consumerIds: readonly number[]): Promise<void> {
     const { leaders, calls } = this.#cluster;
     const leader = leaders.leaderOf(group);
     if (leader === undefined) return;
     try {
-      const deleted = await calls.call(leader, 'deletedConsumers', { group, consumerIds }, COURIER_ANSWER_MS);
+      const deleted = await calls.call(leader, 'deletedConsumers', { group, consumerIds }, ARRIVAL_ANSWER_MS);
       if (deleted !== undefined) this.#own.forgetConsumers(group, deleted.consumerIds);
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
     }
   }
 
-  #nodeOf(courier: string): NodeId | undefined {
-    for (const [node, name] of this.#names) if (name === courier) return node;
+  #nodeOf(deliveringNode: string): NodeId | undefined {
+    for (const [node, name] of this.#names) if (name === deliveringNode) return node;
     return undefined;
   }
 
-  /** Returns a text that changes whenever the reachable couriers do. */
+  /** Returns a text that changes whenever the reachable delivering nodes do. */
   #readNames(): string {
     const reachable: string[] = [];
     this.#names.clear();

@@ -8,9 +8,9 @@ import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { consumerConfig } from './configs.ts';
 
-test('a checkpoint keeps the couriers of each latest delivery, the schedule of a replay and the resets', () => {
+test('a checkpoint keeps the delivering nodes of each latest delivery, the schedule of a replay and the resets', () => {
   const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
-  for (const [at, couriers] of ['a', '', 'a b', 'a'].entries()) state.deliver(at + 1, 100, 0, couriers);
+  for (const [at, deliveringNodes] of ['a', '', 'a b', 'a'].entries()) state.deliver(at + 1, 100, 0, deliveringNodes);
   state.finish(2);
   state.resend(1, 200, 'b');
   state.replay = { throughSeq: 9, start: { atMs: 100, messageUs: 1_700_000_000_000_001 } };
@@ -18,7 +18,7 @@ test('a checkpoint keeps the couriers of each latest delivery, the schedule of a
   const { pending, replay, resets, sentTimes } = decodeConsumer(encodeConsumer(state)).state;
   const facts = [1, 3, 4]
     .map((seq) => pending.find(seq))
-    .map((at) => [pending.couriersAt(at), pending.lastDeliveryAt(at), pending.attemptsAt(at)]);
+    .map((at) => [pending.deliveringNodesAt(at), pending.lastDeliveryAt(at), pending.attemptsAt(at)]);
   assert.deepEqual(facts, [
     ['b', 5, 1],
     ['a b', 3, 1],
@@ -27,7 +27,7 @@ test('a checkpoint keeps the couriers of each latest delivery, the schedule of a
   assert.deepEqual([replay, resets, sentTimes], [state.replay, state.resets, []]);
 });
 
-test('a checkpoint keeps the consumer sequence of a first attempt that was sent again without couriers', () => {
+test('a checkpoint keeps the consumer sequence of a first attempt that was sent again without delivering nodes', () => {
   const state = new ReplicatedConsumer({ id: 1, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
   state.deliver(1, 100);
   const consumerSeq = state.resend(1, 200, '');
