@@ -27,7 +27,7 @@ export { createConsumers } from './consumer-set.ts';
 export { DeadLetterIntake } from './dead/dead-letter-intake.ts';
 export { RedriveIntake } from './dead/redrive-intake.ts';
 export { ackKind, nextRequest, repeatedNak, termDetail } from './acks/ack-payload.ts';
-export { AckMarks } from './acks/ack-marks.ts';
+export { AckEpoch } from './acks/ack-epoch.ts';
 export { ACK_PREFIX, isForeignAck, isHopTag, loweredHopTag, hopTagPosition, raisedHopTag } from './acks/hop-tag.ts';
 export { replySubjects } from './acks/reply-subjects.ts';
 export { parsePullRequest } from './pull/pull-request.ts';

@@ -26,8 +26,8 @@ export interface FarServer {
   readonly linksSystem: boolean;
   /** True if it sends `+OK` while it receives. */
   readonly sendsReceipts: boolean;
-  /** True if its consumers ignore the acks that are marked for another copy of their stream. */
-  readonly readsAckMarks: boolean;
+  /** True if its consumers ignore the acks whose leading zeros name another copy of their stream. */
+  readonly readsAckEpochs: boolean;
   /** True if it knows `GROUPS_ONLY_FLAG`. */
   readonly readsGroupsOnly: boolean;
   /** Numbers of its remote, and of that remote's attempt, that opened the connection. 0 if it does not name them. */
@@ -114,7 +114,7 @@ function farServer(fields: JsonObject, name: string, serverId: string): FarServe
     maxMessageBytes: flagIn(fields, 'skips_oversized') ? Infinity : numberIn(fields, 'max_payload') || undefined,
     linksSystem: flagIn(fields, 'links_system'),
     sendsReceipts: flagIn(fields, 'sends_receipts'),
-    readsAckMarks: flagIn(fields, 'reads_ack_marks'),
+    readsAckEpochs: flagIn(fields, 'reads_ack_marks'),
     readsGroupsOnly: flagIn(fields, 'reads_groups_only'),
     remote: numberIn(fields, 'remote_number'),
     attempt: numberIn(fields, 'remote_attempt'),

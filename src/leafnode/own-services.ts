@@ -4,7 +4,7 @@
  * one of them reports them, and requests are answered once.
  */
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
-import { AckMarks, replySubjects } from '../consumer/index.ts';
+import { AckEpoch, replySubjects } from '../consumer/index.ts';
 import { byteString } from '../base/text/byte-string.ts';
 import type { Interest, LeafPeer } from '../router/index.ts';
 import type { Delegates } from './delegates.ts';
@@ -38,7 +38,7 @@ export interface OwnServicesOptions {
 export class OwnServices {
   readonly #options: OwnServicesOptions;
   readonly #watchers = new Map<ServiceWatcher, LeafPeer>();
-  readonly #marks = new WeakMap<StreamAssignment, AckMarks>();
+  readonly #ackEpochs = new WeakMap<StreamAssignment, AckEpoch>();
 
   constructor(options: OwnServicesOptions) {
     this.#options = options;
@@ -60,17 +60,17 @@ export class OwnServices {
     return cluster?.catalogue.stream(account, name) !== undefined;
   }
 
-  /** The marks by which the stream's acks name it as a copy. Undefined: there is no such stream. */
-  marksOf(name: string): AckMarks | undefined {
+  /** Gives the leading zeros by which the stream's acks name it as a copy. Undefined: there is no such stream. */
+  ackEpochOf(name: string): AckEpoch | undefined {
     const { cluster, account } = this.#options;
     const stream = cluster?.catalogue.stream(account, name);
     if (stream === undefined) return undefined;
-    let marks = this.#marks.get(stream);
-    if (marks === undefined) {
+    let ackEpoch = this.#ackEpochs.get(stream);
+    if (ackEpoch === undefined) {
       const beganAsMirror = (stream.firstConfig ?? stream.config).mirror !== undefined;
-      this.#marks.set(stream, (marks = new AckMarks({ ...stream, beganAsMirror })));
+      this.#ackEpochs.set(stream, (ackEpoch = new AckEpoch({ ...stream, beganAsMirror })));
     }
-    return marks;
+    return ackEpoch;
   }
 
   /** True if `peer` is told about the handlers of this interest. */

@@ -23,14 +23,14 @@ const numbers = new AckNumbers();
 
 export class SameNameAcks {
   readonly #services: OwnServices;
-  readonly #farReadsMarks: boolean;
+  readonly #farReadsEpochs: boolean;
   /** The last subject up to the dot after its stream's name, and that name. */
   #prefix: Buffer | undefined;
   #stream = '';
 
-  constructor(services: OwnServices, far: Pick<FarServer, 'readsAckMarks'>) {
+  constructor(services: OwnServices, far: Pick<FarServer, 'readsAckEpochs'>) {
     this.#services = services;
-    this.#farReadsMarks = far.readsAckMarks;
+    this.#farReadsEpochs = far.readsAckEpochs;
   }
 
   /** Call it for each delivery that came over the link. It changes the reply subject in place. */
@@ -43,10 +43,10 @@ export class SameNameAcks {
   isOwn({ addressBuffer, addressStart, addressEnd }: Message): boolean {
     const at = this.#tagIn(addressBuffer, addressStart, addressEnd);
     if (at < 0 || isHopTag(addressBuffer[at]!)) return false;
-    if (!this.#farReadsMarks || !numbers.readSubject(addressBuffer, addressStart, addressEnd)) return true;
+    if (!this.#farReadsEpochs || !numbers.readSubject(addressBuffer, addressStart, addressEnd)) return true;
     // A worker that has moved here from the site of a copy has deliveries that this side has never seen.
     return (
-      numbers.seqZeros === 0 || numbers.seqZeros === this.#services.marksOf(this.#stream)?.copyZeros(numbers.timeUs)
+      numbers.seqZeros === 0 || numbers.seqZeros === this.#services.ackEpochOf(this.#stream)?.copyZeros(numbers.timeUs)
     );
   }
 

@@ -1,7 +1,7 @@
 /** The table of which acks count for a consumer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AckMarks, MAX_ZEROS } from '../../src/consumer/acks/ack-marks.ts';
+import { AckEpoch, MAX_ZEROS } from '../../src/consumer/acks/ack-epoch.ts';
 import type { AckTokens } from '../../src/consumer/acks/ack-subject.ts';
 import { type AckFacts, type AckVerdict, judgeAck } from '../../src/consumer/acks/ack-verdict.ts';
 
@@ -9,35 +9,35 @@ const SEQ = 17;
 const STORED_US = 1_800_000_000_123_456;
 const DAY_US = 86_400e6;
 
-function marksOf(ageDays: number, { life = 0, earlierLivesThrough = SEQ, beganAsMirror = false } = {}): AckMarks {
+function ackEpochOf(ageDays: number, { epoch = 0, earlierEpochsThrough = SEQ, beganAsMirror = false } = {}): AckEpoch {
   const createdUs = STORED_US - ageDays * DAY_US;
-  return new AckMarks({ account: 'A', createdUs, beganAsMirror }, { life, earlierLivesThrough });
+  return new AckEpoch({ account: 'A', createdUs, beganAsMirror }, { epoch, earlierEpochsThrough });
 }
 
-const FIRST = marksOf(1);
-const SECOND = marksOf(1, { life: 1 });
-const THIRD = marksOf(1, { life: 2 });
-const SECOND_BEFORE_MESSAGE = marksOf(1, { life: 1, earlierLivesThrough: SEQ - 1 });
-const MIRROR = marksOf(1, { beganAsMirror: true });
-const RESET_MIRROR = marksOf(1, { beganAsMirror: true, life: 1, earlierLivesThrough: 0 });
-const OTHER_MIRROR = marksOf(2, { beganAsMirror: true });
-const RESTORED = marksOf(-1);
+const FIRST = ackEpochOf(1);
+const SECOND = ackEpochOf(1, { epoch: 1 });
+const THIRD = ackEpochOf(1, { epoch: 2 });
+const SECOND_BEFORE_MESSAGE = ackEpochOf(1, { epoch: 1, earlierEpochsThrough: SEQ - 1 });
+const MIRROR = ackEpochOf(1, { beganAsMirror: true });
+const RESET_MIRROR = ackEpochOf(1, { beganAsMirror: true, epoch: 1, earlierEpochsThrough: 0 });
+const OTHER_MIRROR = ackEpochOf(2, { beganAsMirror: true });
+const RESTORED = ackEpochOf(-1);
 
-function by(marks: AckMarks, changes: Partial<AckTokens> = {}): AckTokens {
-  const zeros = { lifeZeros: marks.lifeZeros(SEQ, STORED_US), copyZeros: marks.copyZeros(STORED_US) };
+function by(ackEpoch: AckEpoch, changes: Partial<AckTokens> = {}): AckTokens {
+  const zeros = { epochZeros: ackEpoch.epochZeros(SEQ, STORED_US), copyZeros: ackEpoch.copyZeros(STORED_US) };
   return { attempts: 1, seq: SEQ, consumerSeq: 3, timeUs: STORED_US, ...zeros, ...changes };
 }
 
-function at(marks: AckMarks, changes: Partial<AckFacts> = {}): AckFacts {
-  const delivery = { isReached: true, isOpen: true, mayLackMarks: false };
-  return { marks, messageUs: STORED_US, earlierUs: 0, ...delivery, mayBeOfEarlierLife: false, ...changes };
+function at(ackEpoch: AckEpoch, changes: Partial<AckFacts> = {}): AckFacts {
+  const delivery = { isReached: true, isOpen: true, mayLackZeros: false };
+  return { ackEpoch, messageUs: STORED_US, earlierUs: 0, ...delivery, mayBeOfEarlierEpoch: false, ...changes };
 }
 
 const HAND_MADE = by(FIRST, { timeUs: 0 });
 const NEAR_BORDER = { isAmbiguous: true };
 const UNRECORDED = { isReached: false, isOpen: false };
 const REMOVED = { messageUs: 0, isOpen: false };
-const OLD_DELIVERY = { mayLackMarks: true };
+const OLD_DELIVERY = { mayLackZeros: true };
 
 const TABLE: readonly (readonly [what: string, ack: AckTokens, facts: AckFacts, verdict: AckVerdict])[] = [
   ['the usual ack', by(FIRST), at(FIRST), 'counts'],
@@ -54,11 +54,11 @@ const TABLE: readonly (readonly [what: string, ack: AckTokens, facts: AckFacts, 
     'foreign',
   ],
 
-  ["a second life's own ack", by(SECOND), at(SECOND), 'counts'],
-  ["the first life's ack at the second", by(FIRST), at(SECOND), 'stale'],
-  ["the second life's ack at the third", by(SECOND), at(THIRD), 'stale'],
-  ["the first life's ack for a removed message", by(FIRST), at(SECOND, REMOVED), 'stale'],
-  ['a plain ack for a message that is younger than the life', by(FIRST), at(SECOND_BEFORE_MESSAGE), 'counts'],
+  ["a second epoch's own ack", by(SECOND), at(SECOND), 'counts'],
+  ["the first epoch's ack at the second", by(FIRST), at(SECOND), 'stale'],
+  ["the second epoch's ack at the third", by(SECOND), at(THIRD), 'stale'],
+  ["the first epoch's ack for a removed message", by(FIRST), at(SECOND, REMOVED), 'stale'],
+  ['a plain ack for a message that is younger than the epoch', by(FIRST), at(SECOND_BEFORE_MESSAGE), 'counts'],
   ["a mirror's ack after its reset", by(MIRROR), at(RESET_MIRROR), 'stale'],
 
   ["a mirror's own ack", by(MIRROR), at(MIRROR), 'counts'],
@@ -76,8 +76,8 @@ const TABLE: readonly (readonly [what: string, ack: AckTokens, facts: AckFacts, 
   ['a hand-made ack near a border', { ...HAND_MADE, ...NEAR_BORDER }, at(FIRST), 'stale'],
 
   ['an ack for an unrecorded delivery', by(FIRST), at(FIRST, UNRECORDED), 'proves'],
-  ['that of a second life', by(SECOND), at(SECOND, UNRECORDED), 'proves'],
-  ["the first life's ack for a message that the second has not reached", by(FIRST), at(SECOND, UNRECORDED), 'stale'],
+  ['that of a second epoch', by(SECOND), at(SECOND, UNRECORDED), 'proves'],
+  ["the first epoch's ack for a message that the second has not reached", by(FIRST), at(SECOND, UNRECORDED), 'stale'],
   ['an ack for an open delivery near a border', by(FIRST, NEAR_BORDER), at(FIRST), 'counts'],
   ['one with other numbers', by(FIRST, NEAR_BORDER), at(FIRST, { isOpen: false }), 'stale'],
   ['one for an unrecorded delivery', by(FIRST, NEAR_BORDER), at(FIRST, UNRECORDED), 'stale'],
@@ -85,9 +85,9 @@ const TABLE: readonly (readonly [what: string, ack: AckTokens, facts: AckFacts, 
   ["the ack of a mirror's delivery by version 0.10", by(FIRST), at(MIRROR, OLD_DELIVERY), 'counts'],
   ["another mirror's ack for such a delivery", by(OTHER_MIRROR), at(MIRROR, OLD_DELIVERY), 'foreign'],
   [
-    'an unrecorded delivery that an earlier life without a number may have made',
+    'an unrecorded delivery that an earlier epoch without a number may have made',
     by(FIRST),
-    at(FIRST, { ...UNRECORDED, mayBeOfEarlierLife: true }),
+    at(FIRST, { ...UNRECORDED, mayBeOfEarlierEpoch: true }),
     'stale',
   ],
 ];
@@ -98,15 +98,18 @@ for (const [what, ack, facts, verdict] of TABLE) {
   });
 }
 
-test('marks are bounded, differ for as many lives in a row as they can, and never return to none', () => {
+test('the zeros are bounded, differ for as many epochs in a row as they can, and never return to none', () => {
   for (const beganAsMirror of [false, true]) {
-    const zeros = Array.from({ length: 100 }, (_, life) => by(marksOf(1, { life: life + 1, beganAsMirror })).lifeZeros);
+    const zeros = Array.from(
+      { length: 100 },
+      (_, epoch) => by(ackEpochOf(1, { epoch: epoch + 1, beganAsMirror })).epochZeros,
+    );
     assert.deepEqual([Math.min(...zeros), Math.max(...zeros)], [1, MAX_ZEROS]);
     assert.equal(new Set(zeros.slice(20, 20 + MAX_ZEROS)).size, MAX_ZEROS);
   }
 });
 
-test('the marks of copies are spread over both tokens', () => {
-  const copies = Array.from({ length: 1000 }, (_, at) => by(marksOf(-1 - at)));
-  assert.ok(new Set(copies.map(({ lifeZeros, copyZeros }) => `${lifeZeros} ${copyZeros}`)).size > 550);
+test('the zeros of copies are spread over both tokens', () => {
+  const copies = Array.from({ length: 1000 }, (_, at) => by(ackEpochOf(-1 - at)));
+  assert.ok(new Set(copies.map(({ epochZeros, copyZeros }) => `${epochZeros} ${copyZeros}`)).size > 550);
 });

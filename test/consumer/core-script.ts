@@ -286,7 +286,7 @@ export class ConsumerScript implements ScriptRun {
     const { attempts, consumerSeq } =
       this.#delivered.get(seq)?.at(attempt - 1) ?? assert.fail(`message ${seq} was not delivered`);
     const body = Buffer.from(payload);
-    core.ack({ attempts, seq, consumerSeq, timeUs: 0, lifeZeros: 0, copyZeros: 0 }, body, 0, body.length, '');
+    core.ack({ attempts, seq, consumerSeq, timeUs: 0, epochZeros: 0, copyZeros: 0 }, body, 0, body.length, '');
   }
 
   #turn(core: ConsumerCore): void {

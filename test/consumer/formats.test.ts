@@ -6,7 +6,7 @@ import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { AckPending } from '../../src/consumer/acks/ack-pending.ts';
 import { decimalBytes, writeDecimal } from '../../src/base/bytes/byte-writing.ts';
-import { AckMarks } from '../../src/consumer/acks/ack-marks.ts';
+import { AckEpoch } from '../../src/consumer/acks/ack-epoch.ts';
 import { AckReplyWriter, parseAckTokens } from '../../src/consumer/acks/ack-subject.ts';
 import { FilterIndex } from '../../src/base/matching/filter-index.ts';
 import { parseDurationNs } from '../../src/base/time/go-duration.ts';
@@ -27,7 +27,7 @@ test('writeDecimal writes the same digits as String(), and decimalBytes counts t
   );
 });
 
-const NO_TOKENS = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0, lifeZeros: 0, copyZeros: 0 };
+const NO_TOKENS = { attempts: 0, seq: 0, consumerSeq: 0, timeUs: 0, epochZeros: 0, copyZeros: 0 };
 
 test('an ack subject is parsed back to the values it was written from, with or without extra tokens at its end', async () => {
   const writer = new AckReplyWriter('$JS.ACK.S.', 'C');
@@ -67,24 +67,24 @@ test('reply subjects written one after another from a shared buffer are as corre
   );
 });
 
-test('marks that come and go between messages are written, measured and parsed alike', async () => {
-  const marks = new AckMarks(
+test('leading zeros that come and go between messages are written, measured and parsed alike', async () => {
+  const ackEpoch = new AckEpoch(
     { account: 'A', createdUs: 1010, beganAsMirror: false },
-    { life: 3, earlierLivesThrough: 20 },
+    { epoch: 3, earlierEpochsThrough: 20 },
   );
-  const writer = new AckReplyWriter('$JS.ACK._.hash.S.', 'C', marks, '._');
+  const writer = new AckReplyWriter('$JS.ACK._.hash.S.', 'C', ackEpoch, '._');
   await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 30 })), (seqs) => {
       for (const seq of seqs) {
         const timeUs = 1000 + seq;
-        const [lifeZeros, copyZeros] = [marks.lifeZeros(seq, timeUs), marks.copyZeros(timeUs)];
-        const numbers = `${'0'.repeat(lifeZeros)}1.${'0'.repeat(copyZeros)}${seq}.5.${timeUs}000.0._`;
+        const [epochZeros, copyZeros] = [ackEpoch.epochZeros(seq, timeUs), ackEpoch.copyZeros(timeUs)];
+        const numbers = `${'0'.repeat(epochZeros)}1.${'0'.repeat(copyZeros)}${seq}.5.${timeUs}000.0._`;
         const text = writer.text(writer.write(1, seq, 5, timeUs, 0));
         assert.equal(text, `$JS.ACK._.hash.S.C.${numbers}`);
         assert.equal(writer.measure(1, seq, 5, timeUs, 0), text.length);
         const tokens = { ...NO_TOKENS };
         parseAckTokens(Buffer.from(numbers), 0, numbers.length, true, tokens);
-        assert.deepEqual(tokens, { attempts: 1, seq, consumerSeq: 5, timeUs, lifeZeros, copyZeros });
+        assert.deepEqual(tokens, { attempts: 1, seq, consumerSeq: 5, timeUs, epochZeros, copyZeros });
       }
     }),
   );

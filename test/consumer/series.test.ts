@@ -21,7 +21,7 @@ const CONFIG = consumerConfig({
 });
 
 for (const seed of seedsUpTo(SEEDS)) {
-  test(`only a message that a subscription has had from this life of its consumer is dropped (SIM_SEED=${seed})`, async () => {
+  test(`only a message that a subscription has had from this epoch of its consumer is dropped (SIM_SEED=${seed})`, async () => {
     const random = new Random(seed);
     const group = await ConsumerGroup.open({ replicas: 3, seed });
     const received = new ReceivedSeries();

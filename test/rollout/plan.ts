@@ -21,14 +21,14 @@ export interface SteadyQueuePlan {
   readonly laterJobs: number;
 }
 
-/** A consumer that begins a second life just before the operation, and must then deliver all its jobs again. */
+/** A consumer that begins a second epoch just before the operation, and must then deliver all its jobs again. */
 export interface RenewedQueuePlan extends Omit<SteadyQueuePlan, 'kind'> {
   readonly kind: 'reset' | 'recreate';
   readonly ackPolicy: 'explicit' | 'all';
   /** The answer of the first worker to its slow jobs, and its time relative to the operation. */
   readonly lateAnswer: 'ack' | 'term' | 'nak' | 'working';
   readonly lateAnswerAt: 'before' | 'during' | 'after';
-  /** The worker of the second life, and when it begins to pull. */
+  /** The worker of the second epoch, and when it begins to pull. */
   readonly successor: NodeName;
   readonly successorAt: 'before' | 'after';
 }

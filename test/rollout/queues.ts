@@ -1,6 +1,6 @@
 /**
  * Durable consumers with slow workers, each for one step of a rollout. The model has two rules. When a consumer reports
- * no backlog, a worker of its present life has acked each job. And a consumer that was neither reset nor recreated
+ * no backlog, a worker of its present epoch has acked each job. And a consumer that was neither reset nor recreated
  * delivers each job once.
  */
 import type { ConsumerInfo, ConsumerMessages, JsMsg } from '@nats-io/jetstream';
@@ -34,7 +34,7 @@ abstract class Queue<Plan extends QueuePlan> {
   protected readonly name: string;
   protected readonly plan: Plan;
   protected readonly surroundings: Surroundings;
-  /** The jobs that a worker of the consumer's present life has acked. */
+  /** The jobs that a worker of the consumer's present epoch has acked. */
   protected readonly acked = new Set<number>();
   /** The deliveries that the first worker has not answered yet. */
   protected readonly slow: JsMsg[] = [];
@@ -204,7 +204,7 @@ class RenewedQueue extends Queue<RenewedQueuePlan> {
     const { kind, ackPolicy, jobs, slowJobs, worker, successor, successorAt } = this.plan;
     await this.create(ackPolicy, ACK_WAIT_MS);
     await this.workUntilSlow();
-    // With nothing in flight at the renewal, each later delivery belongs to the second life.
+    // With nothing in flight at the renewal, each later delivery belongs to the second epoch.
     await this.until('the first acks', (info) => info.num_ack_pending === slowJobs);
     const keepsPulling = kind === 'reset' && successorAt === 'before' && successor === worker;
     if (!keepsPulling) {
@@ -235,7 +235,7 @@ class RenewedQueue extends Queue<RenewedQueuePlan> {
     this.work = (job) => {
       this.ack(job);
     };
-    // The successor gives up what it has held, so an ack of the first life is all that could have finished those jobs.
+    // The successor gives up what it has held, so an ack of the first epoch is all that could have finished those jobs.
     // It finishes the slow ones: no server can tell an answer that was sent just now from the successor's own.
     for (const job of this.#held.values()) {
       if (this.slow.some(({ seq }) => seq === job.seq)) this.ack(job);

@@ -25,7 +25,7 @@ import { devices } from './workloads/devices.ts';
 import { dispatch } from './workloads/dispatch.ts';
 import { deadLetters, jobQueue } from './workloads/job-queue.ts';
 import { library } from './workloads/library.ts';
-import { lives } from './workloads/lives.ts';
+import { epochs } from './workloads/epochs.ts';
 import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
 import { drawScheduling, drawStream, type ModelPlan, NO_MODELS } from './workloads/modelled/stream-plan.ts';
 import { drawTakers } from './workloads/modelled/taker-plan.ts';
@@ -53,7 +53,7 @@ const MIXED_WORKLOADS = {
   passingStreams,
   briefReaders,
   pipelines,
-  lives,
+  epochs,
 };
 /** Any plan may be widened by these workloads and faults. */
 const COMMON_WORKLOADS = {

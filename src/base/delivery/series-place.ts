@@ -1,6 +1,6 @@
 /**
  * The numbers that let a subscriber's node recognise a delivery which the subscriber has had (router/received-series.ts).
- * A *series* is what one life of a consumer delivers with one filter, from one history of its stream. All leaders
+ * A *series* is what one epoch of a consumer delivers with one filter, from one history of its stream. All leaders
  * deliver its messages in the same order, except for those that have left the stream meanwhile.
  */
 

@@ -2,13 +2,13 @@
 import type { Seq } from '../../base/brand.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { Ledger } from '../state/ledger.ts';
-import type { AckMarks } from './ack-marks.ts';
+import type { AckEpoch } from './ack-epoch.ts';
 import type { AckTokens } from './ack-subject.ts';
 import { type AckFacts, FIRST_PLAUSIBLE_US } from './ack-verdict.ts';
 
 /** One object is reused for all acks of a consumer, and looks up only the facts that are asked for. */
 export class LedgerFacts implements AckFacts {
-  readonly marks: AckMarks;
+  readonly ackEpoch: AckEpoch;
   messageUs = 0;
   readonly #ledger: Ledger;
   readonly #stream: CoreEnvironment['stream'];
@@ -17,7 +17,7 @@ export class LedgerFacts implements AckFacts {
   constructor(ledger: Ledger, stream: CoreEnvironment['stream']) {
     this.#ledger = ledger;
     this.#stream = stream;
-    this.marks = ledger.marks;
+    this.ackEpoch = ledger.ackEpoch;
   }
 
   about(ack: AckTokens): this {
@@ -49,19 +49,19 @@ export class LedgerFacts implements AckFacts {
     return attempts > 1 || consumerSeq <= pending.lastDeliveryAt(at);
   }
 
-  get mayLackMarks(): boolean {
-    const { unmarkedThrough, life } = this.#ledger.replicated;
-    if (unmarkedThrough === 0 || this.#ack.consumerSeq > unmarkedThrough) return false;
-    // In a numbered life these deliveries are a backup's. A merge shifts their numbers, so all of them must match,
+  get mayLackZeros(): boolean {
+    const { plainAcksThrough, epoch } = this.#ledger.replicated;
+    if (plainAcksThrough === 0 || this.#ack.consumerSeq > plainAcksThrough) return false;
+    // In a numbered epoch these deliveries are a backup's. A merge shifts their numbers, so all of them must match,
     // unless the ack can change nothing, and its worker only lacks the confirmation.
-    return life === undefined || this.isOpen || this.isSettled;
+    return epoch === undefined || this.isOpen || this.isSettled;
   }
 
-  get mayBeOfEarlierLife(): boolean {
-    const { life, earlierLivesThrough } = this.#ledger.state;
-    if (life !== undefined) return false;
+  get mayBeOfEarlierEpoch(): boolean {
+    const { epoch, earlierEpochsThrough } = this.#ledger.state;
+    if (epoch !== undefined) return false;
     // A mirror that was created again gets the same messages as before, with their sequences and times.
-    return this.#ack.seq <= earlierLivesThrough || this.#stream.config.mirror !== undefined;
+    return this.#ack.seq <= earlierEpochsThrough || this.#stream.config.mirror !== undefined;
   }
 
   /** True if the consumer has already done all that the ack asks for. */

@@ -1,11 +1,11 @@
 /**
  * Writes and parses the reply subject of delivered messages, `$JS.ACK.….<consumer>.<dc>.<sseq>.<dseq>.<ts>.<pending>`:
  * delivery count, stream and consumer sequence, time, and number of messages still to come. The first two may have
- * leading zeros (ack-marks.ts).
+ * leading zeros (ack-epoch.ts).
  */
 import { decimalBytes, writeDecimal } from '../../base/bytes/byte-writing.ts';
 import { ACK_NUMBERS, AckNumbers } from '../../base/delivery/ack-numbers.ts';
-import { type AckMarks, MAX_ZEROS, NO_MARKS } from './ack-marks.ts';
+import { type AckEpoch, MAX_ZEROS, NO_ACK_EPOCH } from './ack-epoch.ts';
 
 const NUMBERS_MAX_BYTES = ACK_NUMBERS * 20;
 /** The dots between the numbers, and the three zeros that make nanoseconds of the time. */
@@ -20,7 +20,7 @@ const DOT = 0x2e;
  */
 export class AckReplyWriter {
   readonly buffer: Buffer;
-  readonly #marks: AckMarks;
+  readonly #ackEpoch: AckEpoch;
   readonly #prefixBytes: number;
   readonly #end: string;
   /** Value of each number in `buffer`, and where its digits begin and end. */
@@ -29,23 +29,23 @@ export class AckReplyWriter {
   readonly #ends = new Array<number>(ACK_NUMBERS).fill(0);
 
   /** `start`: the part of the subject before the consumer's name. `end`: that after the numbers, in ASCII. */
-  constructor(start: string, consumer: string, marks = NO_MARKS, end = '') {
+  constructor(start: string, consumer: string, ackEpoch = NO_ACK_EPOCH, end = '') {
     const prefix = `${start}${consumer}.`;
-    const marksMaxBytes = marks === NO_MARKS ? 0 : 2 * MAX_ZEROS;
-    this.#marks = marks;
+    const zerosMaxBytes = ackEpoch === NO_ACK_EPOCH ? 0 : 2 * MAX_ZEROS;
+    this.#ackEpoch = ackEpoch;
     this.#prefixBytes = Buffer.byteLength(prefix);
     this.#end = end;
-    this.buffer = Buffer.alloc(this.#prefixBytes + NUMBERS_MAX_BYTES + marksMaxBytes + end.length);
+    this.buffer = Buffer.alloc(this.#prefixBytes + NUMBERS_MAX_BYTES + zerosMaxBytes + end.length);
     this.buffer.write(prefix, 0);
   }
 
   /** Returns the length of the subject in `buffer`, in bytes. */
   write(attempts: number, seq: number, consumerSeq: number, timestampUs: number, pending: number): number {
     const buffer = this.buffer;
-    const marks = this.#marks;
-    let at = this.#put(0, this.#pad(this.#prefixBytes, marks.lifeZeros(seq, timestampUs)), attempts);
+    const ackEpoch = this.#ackEpoch;
+    let at = this.#put(0, this.#pad(this.#prefixBytes, ackEpoch.epochZeros(seq, timestampUs)), attempts);
     buffer[at++] = DOT;
-    at = this.#put(1, this.#pad(at, marks.copyZeros(timestampUs)), seq);
+    at = this.#put(1, this.#pad(at, ackEpoch.copyZeros(timestampUs)), seq);
     buffer[at++] = DOT;
     at = this.#put(2, at, consumerSeq);
     buffer[at++] = DOT;
@@ -64,11 +64,11 @@ export class AckReplyWriter {
   measure(attempts: number, seq: number, consumerSeq: number, timestampUs: number, pending: number): number {
     const sequences = decimalBytes(attempts) + decimalBytes(seq) + decimalBytes(consumerSeq);
     const numbers = sequences + decimalBytes(timestampUs) + decimalBytes(pending) + FIXED_BYTES;
-    return this.#prefixBytes + numbers + this.markBytes(seq, timestampUs) + this.#end.length;
+    return this.#prefixBytes + numbers + this.zeroBytes(seq, timestampUs) + this.#end.length;
   }
 
-  markBytes(seq: number, timestampUs: number): number {
-    return this.#marks.lifeZeros(seq, timestampUs) + this.#marks.copyZeros(timestampUs);
+  zeroBytes(seq: number, timestampUs: number): number {
+    return this.#ackEpoch.epochZeros(seq, timestampUs) + this.#ackEpoch.copyZeros(timestampUs);
   }
 
   #pad(start: number, zeros: number): number {
@@ -107,8 +107,8 @@ export interface AckTokens {
   consumerSeq: number;
   /** Time at which the message was stored; 0 if unreadable. */
   timeUs: number;
-  /** The marks: see ack-marks.ts. */
-  lifeZeros: number;
+  /** The numbers of leading zeros: see ack-epoch.ts. */
+  epochZeros: number;
   copyZeros: number;
   /** True if a consumer in another domain or account may have written these numbers. */
   isAmbiguous?: boolean;
@@ -135,7 +135,7 @@ export function parseAckTokens(
   out.seq = numbers.seq;
   out.consumerSeq = numbers.consumerSeq;
   out.timeUs = numbers.timeUs || 0;
-  out.lifeZeros = numbers.attemptsZeros;
+  out.epochZeros = numbers.attemptsZeros;
   out.copyZeros = numbers.seqZeros;
   return 'ack';
 }

@@ -1,9 +1,9 @@
 /**
  * Decides whether an ack counts for the consumer that it names. Other consumers may have written the same names and
- * numbers: one of another stream with this name, which the message's time tells apart, and an earlier life or one of a
- * copy, which the marks do (ack-marks.ts).
+ * numbers: one of another stream with this name, which the message's time tells apart, and an earlier epoch or one of a
+ * copy, which the leading zeros do (ack-epoch.ts).
  */
-import type { AckMarks } from './ack-marks.ts';
+import type { AckEpoch } from './ack-epoch.ts';
 import type { AckTokens } from './ack-subject.ts';
 
 const MILLISECOND_US = 1000;
@@ -28,7 +28,7 @@ export type AckVerdict = 'counts' | 'proves' | 'stale' | 'foreign';
 
 /** The consumer's knowledge of the message and the delivery that an ack names. */
 export interface AckFacts {
-  readonly marks: AckMarks;
+  readonly ackEpoch: AckEpoch;
   /** When the message was stored; 0 if it was removed. */
   readonly messageUs: number;
   /** If it was removed: the time of the oldest pending message before it, or else 0. */
@@ -37,20 +37,23 @@ export interface AckFacts {
   readonly isReached: boolean;
   /** True if the ack has the numbers of a delivery whose message is not finished. */
   readonly isOpen: boolean;
-  /** True if the delivery may have had no marks: version 0.10 has made it, or the original of a restored consumer. */
-  readonly mayLackMarks: boolean;
   /**
-   * True if the subject would be the same in an earlier life of the consumer. That takes a life from before apply level 9,
-   * which has no number.
+   * True if the delivery may have had no leading zeros: version 0.10 has made it, or the original of a restored
+   * consumer.
    */
-  readonly mayBeOfEarlierLife: boolean;
+  readonly mayLackZeros: boolean;
+  /**
+   * True if the subject would be the same in an earlier epoch of the consumer. That takes an epoch from before apply
+   * level 9, which has no number.
+   */
+  readonly mayBeOfEarlierEpoch: boolean;
 }
 
 export function judgeAck(ack: AckTokens, facts: AckFacts): AckVerdict {
-  const { seq, timeUs, lifeZeros, copyZeros } = ack;
-  const { marks, messageUs, earlierUs } = facts;
+  const { seq, timeUs, epochZeros, copyZeros } = ack;
+  const { ackEpoch, messageUs, earlierUs } = facts;
   const hasSameTime = messageUs > 0 && isTimeOf(timeUs, messageUs);
-  // A subject without a time was built by hand, as the console's are, and means whichever life and copy there is.
+  // A subject without a time was built by hand, as the console's are, and means whichever epoch and copy there is.
   const isHandMade = !hasSameTime && timeUs < FIRST_PLAUSIBLE_US && !isComparable(timeUs, messageUs || earlierUs);
   if (seq === 0) return 'foreign';
   if (!hasSameTime && !isHandMade) {
@@ -58,14 +61,14 @@ export function judgeAck(ack: AckTokens, facts: AckFacts): AckVerdict {
     // With `ack_policy: all`, the ack of a removed message still covers earlier ones, so it can't be older than they are.
     if (timeUs < earlierUs && !isTimeOf(timeUs, earlierUs)) return 'foreign';
   }
-  if (lifeZeros + copyZeros > 0 || !(isHandMade || facts.mayLackMarks)) {
-    if (copyZeros !== marks.copyZeros(messageUs || timeUs)) return 'foreign';
-    if (lifeZeros !== marks.lifeZeros(seq, messageUs || timeUs)) return 'stale';
+  if (epochZeros + copyZeros > 0 || !(isHandMade || facts.mayLackZeros)) {
+    if (copyZeros !== ackEpoch.copyZeros(messageUs || timeUs)) return 'foreign';
+    if (epochZeros !== ackEpoch.epochZeros(seq, messageUs || timeUs)) return 'stale';
   }
-  // Other servers don't mark their copies. Where one may have the stream's name, all numbers must match too.
+  // Other servers write no zeros for their copies. Where one may have the stream's name, all numbers must match too.
   if (ack.isAmbiguous === true && !(hasSameTime && facts.isOpen)) return 'stale';
   if (facts.isReached) return 'counts';
-  return hasSameTime && !facts.mayBeOfEarlierLife ? 'proves' : 'stale';
+  return hasSameTime && !facts.mayBeOfEarlierEpoch ? 'proves' : 'stale';
 }
 
 /** True if the stream's own times are so early that an ack's can be compared with them. */

@@ -1,7 +1,7 @@
 /**
  * Holds acks for deliveries that a failed leader had made but not recorded. Such an ack proves that its message, and
  * all before it, were sent. It waits here until the dispatcher has noted those deliveries, and is then handled like any
- * other, so a finished job gets its answer and doesn't run again. Only an ack that names this life and copy gets
+ * other, so a finished job gets its answer and doesn't run again. Only an ack that names this epoch and copy gets
  * here (ack-verdict.ts).
  */
 import type { Seq } from '../../base/brand.ts';

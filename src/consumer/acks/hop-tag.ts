@@ -1,6 +1,6 @@
 /**
  * Tells the acks for a stream beyond a leaf link from those for a stream of the same name on this side. The short layout
- * of ack subjects names no domain, and the zeros of ack-marks.ts won't do: two originals have none, and other servers
+ * of ack subjects names no domain, and the zeros of ack-epoch.ts won't do: two originals have none, and other servers
  * neither write nor read them. So a link must know which acks may cross it.
  *
  * Our own times are whole microseconds. The hop tag is an odd last digit of the nanoseconds, which keeps the length of

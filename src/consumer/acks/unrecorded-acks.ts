@@ -37,16 +37,16 @@ export class UnrecordedAcks {
   }
 
   /** Sends the acks to the next leader. */
-  passOn(effects: ConsumerEffects, { replies, stream }: CoreEnvironment, { state, marks }: Ledger): void {
+  passOn(effects: ConsumerEffects, { replies, stream }: CoreEnvironment, { state, ackEpoch }: Ledger): void {
     if (this.#payloads.length === 0) return;
-    const writer = new AckReplyWriter(replies.ack, state.name, marks);
+    const writer = new AckReplyWriter(replies.ack, state.name, ackEpoch);
     for (const [at, payload] of this.#payloads.entries()) {
       const [attempts = 0, seq = 0, consumerSeq = 0, ackedUs = 0] = this.#numbers.slice(
         at * NUMBERS,
         (at + 1) * NUMBERS,
       );
       const timeUs = stream.timeOf(seq as Seq) || ackedUs;
-      // Without a time, the ack would count for any life of the consumer.
+      // Without a time, the ack would count for any epoch of the consumer.
       if (timeUs === 0) continue;
       const bytes = writer.write(attempts, seq, consumerSeq, timeUs, 0);
       effects.passOnAck(writer.text(bytes), payload);

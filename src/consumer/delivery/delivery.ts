@@ -92,14 +92,14 @@ export class Delivery implements MessageRun<StoredMessage> {
     if (from >= end) return 0;
     const last = end - 1;
     const shortest = this.#measure(from, last);
-    const hasSameMarks = this.#markBytes(from) === this.#markBytes(last);
-    if (hasSameMarks && shortest === this.#measure(last, from)) return shortest * (end - from);
+    const hasSameZeros = this.#zeroBytes(from) === this.#zeroBytes(last);
+    if (hasSameZeros && shortest === this.#measure(last, from)) return shortest * (end - from);
     const middle = (from + end) >> 1;
     return this.#replyBytesBetween(from, middle) + this.#replyBytesBetween(middle, end);
   }
 
-  #markBytes(at: number): number {
-    return this.replies.markBytes(this.messages[at]!.seq, this.messages[at]!.timestampUs);
+  #zeroBytes(at: number): number {
+    return this.replies.zeroBytes(this.messages[at]!.seq, this.messages[at]!.timestampUs);
   }
 
   /** The length of the ack subject of message `at`, if it had the pending count of message `leftAt`. */

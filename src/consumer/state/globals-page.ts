@@ -13,16 +13,16 @@ export interface Globals {
   readonly sweep: { readonly next: number; readonly through: number };
   /** System time at which the page was written; undefined in pages of an earlier version. */
   readonly writtenUs: number | undefined;
-  /** The number for the life of a new consumer. Only a page with `writtenUs` has it, from apply level 9 on. */
-  readonly nextLife?: number | undefined;
+  /** The number for the epoch of a new consumer. Only a page with `writtenUs` has it, from apply level 9 on. */
+  readonly nextEpoch?: number | undefined;
 }
 
-export function encodeGlobals({ lastId, clockMs, digest, sweep, writtenUs, nextLife }: Globals): Buffer {
+export function encodeGlobals({ lastId, clockMs, digest, sweep, writtenUs, nextEpoch }: Globals): Buffer {
   const writer = new ByteWriter();
   writer.u8(VERSION);
   for (const value of [lastId, clockMs, digest, sweep.next, sweep.through]) writer.varint(value);
   if (writtenUs !== undefined) writer.varint(writtenUs);
-  if (nextLife !== undefined) writer.varint(nextLife);
+  if (nextEpoch !== undefined) writer.varint(nextEpoch);
   return writer.copy();
 }
 
@@ -33,5 +33,5 @@ export function decodeGlobals(page: Buffer): Globals {
   const [lastId, clockMs, digest] = [reader.varint(), reader.varint(), reader.varint()];
   const sweep = { next: reader.varint(), through: reader.varint() };
   const optional = (): number | undefined => (reader.isAtEnd ? undefined : reader.varint());
-  return { lastId, clockMs, digest, sweep, writtenUs: optional(), nextLife: optional() };
+  return { lastId, clockMs, digest, sweep, writtenUs: optional(), nextEpoch: optional() };
 }

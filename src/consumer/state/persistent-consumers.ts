@@ -65,9 +65,9 @@ export class PersistentConsumers {
 
   #withoutProgress(consumer: ReplicatedConsumer): ReplicatedConsumer {
     const restarted = new ReplicatedConsumer(consumer, consumer.config, Math.max(1, this.#host.config.firstSeq));
-    // A mirror gets the same messages again, so the acks of earlier lives must still miss them.
-    restarted.life = consumer.life;
-    if (consumer.life !== undefined) restarted.unmarkedThrough = 0;
+    // A mirror gets the same messages again, so the acks of earlier epochs must still miss them.
+    restarted.epoch = consumer.epoch;
+    if (consumer.epoch !== undefined) restarted.plainAcksThrough = 0;
     return restarted;
   }
 }

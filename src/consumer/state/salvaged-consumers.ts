@@ -9,9 +9,9 @@ import type { ReplicatedConsumer } from './replicated-state.ts';
 
 export interface SalvagedConsumers {
   readonly archived: readonly ArchivedConsumer[];
-  /** The consumers as their pages have them, and `Globals.nextLife`. A backup has no numbers of lives. */
+  /** The consumers as their pages have them, and `Globals.nextEpoch`. A backup has no numbers of epochs. */
   readonly states: readonly ReplicatedConsumer[];
-  readonly nextLife: number | undefined;
+  readonly nextEpoch: number | undefined;
 }
 
 export function salvagedConsumers(
@@ -20,9 +20,9 @@ export function salvagedConsumers(
 ): SalvagedConsumers {
   const [, globals] = pages.find(([key]) => key.equals(GLOBALS_KEY)) ?? [];
   // Without the consumers' clock, every delay counts as over.
-  const { clockMs: nowMs = Infinity, nextLife } = globals === undefined ? {} : decodeGlobals(globals);
+  const { clockMs: nowMs = Infinity, nextEpoch } = globals === undefined ? {} : decodeGlobals(globals);
   const states = pages
     .filter(([key]) => parsePageKey(key).kind === 'consumer')
     .map(([, page]) => decodeConsumer(page).state);
-  return { archived: states.map((state) => archiveConsumer(state, { nowMs, nowUs })), states, nextLife };
+  return { archived: states.map((state) => archiveConsumer(state, { nowMs, nowUs })), states, nextEpoch };
 }

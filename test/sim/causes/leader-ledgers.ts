@@ -23,7 +23,7 @@ const APART = [
   'lastDelivery',
   'skippedBelow',
   'custody',
-  'unmarkedThrough',
+  'plainAcksThrough',
 ];
 /**
  * The ack wait of an attempt that is recorded first begins only when it is sent. And the log may have a removal before

@@ -3,7 +3,7 @@
  * reader gets its consumer twice, with runs and without, and must see the same bytes and cause the same counters.
  */
 import assert from 'node:assert/strict';
-import { AckMarks } from '../../../src/consumer/acks/ack-marks.ts';
+import { AckEpoch } from '../../../src/consumer/acks/ack-epoch.ts';
 import { Delivery } from '../../../src/consumer/delivery/delivery.ts';
 import { PushTarget } from '../../../src/consumer/delivery/push-target.ts';
 import { PullQueue } from '../../../src/consumer/pull/pull-queue.ts';
@@ -155,10 +155,11 @@ async function compare(seed: number): Promise<readonly string[]> {
       });
     }
   };
-  // Each consumer is a new life, whose marks would differ from the last one's. These end in the middle of the stream.
-  const markedThrough = stream.firstSeq + stream.messages.length / 2;
-  const sameMarks = faulty(AckMarks, { lifeZeros: (seq) => (seq <= markedThrough ? 3 : 0) });
-  await withFaulty(sameMarks, () => withFaulty(COUNTING, () => playScenario(world, { title: '', options, script })));
+  // Each consumer is a new epoch, whose leading zeros would differ from the last one's. These end in the middle of the
+  // stream.
+  const zerosThrough = stream.firstSeq + stream.messages.length / 2;
+  const sameZeros = faulty(AckEpoch, { epochZeros: (seq) => (seq <= zerosThrough ? 3 : 0) });
+  await withFaulty(sameZeros, () => withFaulty(COUNTING, () => playScenario(world, { title: '', options, script })));
   return world.history.violations;
 }
 

@@ -12,7 +12,7 @@ import { drawStream, NO_MODELS } from '../workloads/modelled/stream-plan.ts';
 const DELICATE: readonly WorkloadName[] = ['backlogs', 'backlogs', 'batches', 'archives', 'pipelines', 'consumers'];
 const OTHERS: readonly WorkloadName[] = [
   ...(['streams', 'jobQueue', 'bucket', 'briefReaders', 'workers', 'counters', 'library', 'dispatch'] as const),
-  ...(['redrives', 'replicaReads', 'devices', 'retained', 'sleepers', 'branch', 'lives'] as const),
+  ...(['redrives', 'replicaReads', 'devices', 'retained', 'sleepers', 'branch', 'epochs'] as const),
 ];
 /** These have no lasting stream at which a fault could aim, so they run beside another workload. */
 const COMPANIONS: readonly WorkloadName[] = ['coreMessages', 'passingStreams', 'quotas', 'tinkering'];

@@ -4,7 +4,7 @@
  */
 import type { TimestampUs } from '../../../src/base/brand.ts';
 import { LedgerFacts } from '../../../src/consumer/acks/ack-facts.ts';
-import { AckMarks } from '../../../src/consumer/acks/ack-marks.ts';
+import { AckEpoch } from '../../../src/consumer/acks/ack-epoch.ts';
 import { WorkerWatch } from '../../../src/consumer/acks/worker-watch.ts';
 import { Dispatcher } from '../../../src/consumer/core/dispatcher.ts';
 import type { DeadLetterPort, DeadLetterResult, JobSettings } from '../../../src/consumer/index.ts';
@@ -48,7 +48,7 @@ const LETTERS_IN_FLIGHT: Partial<Plan> = {
 
 const LEFT_TOO_EARLY = /has left its queue before its dead letter was stored/;
 
-const NEVER_COMES_AGAIN = /life \d+ of \S+ delivers [\d,]+, for which no worker of that life has sent an ack/;
+const NEVER_COMES_AGAIN = /epoch \d+ of \S+ delivers [\d,]+, for which no worker of that epoch has sent an ack/;
 
 /** These bugs show without faults. */
 function withJobs(jobs: Partial<JobSettings>): Pick<PlantedBug, 'kind' | 'plan'> {
@@ -77,25 +77,25 @@ export const CONSUMER_BUGS = {
       faulty(LedgerFacts, {
         about(ack) {
           about.call(this, ack);
-          if (!this.isReached) ack.lifeZeros = this.marks.lifeZeros(ack.seq, ack.timeUs);
+          if (!this.isReached) ack.epochZeros = this.ackEpoch.epochZeros(ack.seq, ack.timeUs);
           return this;
         },
       }),
     ],
     symptom: NEVER_COMES_AGAIN,
     kind: 'clients',
-    plan: { workloads: ['lives'], drills: undefined, faults: ['moveLeaders'], durationMs: 10_000 },
+    plan: { workloads: ['epochs'], drills: undefined, faults: ['moveLeaders'], durationMs: 10_000 },
   },
   repeatedOldAck: {
-    what: 'a late or repeated ack counts for a later life of its consumer',
-    changes: [faulty(AckMarks, { lifeZeros: () => 0 })],
+    what: 'a late or repeated ack counts for a later epoch of its consumer',
+    changes: [faulty(AckEpoch, { epochZeros: () => 0 })],
     symptom: NEVER_COMES_AGAIN,
     kind: 'clients',
-    plan: { workloads: ['lives'], drills: undefined, faults: ['crash', 'brokenLinks'], durationMs: 10_000 },
+    plan: { workloads: ['epochs'], drills: undefined, faults: ['crash', 'brokenLinks'], durationMs: 10_000 },
   },
   ackOfTwin: {
     what: 'an ack counts for a mirror and for its origin of the same name',
-    changes: [faulty(AckMarks, { lifeZeros: () => 0, copyZeros: () => 0 })],
+    changes: [faulty(AckEpoch, { epochZeros: () => 0, copyZeros: () => 0 })],
     symptom: /for which no worker of its own has sent an ack/,
     kind: 'clients',
     plan: { workloads: ['edges'], drills: undefined, faults: [], durationMs: 5000 },

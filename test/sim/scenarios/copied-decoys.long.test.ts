@@ -133,7 +133,7 @@ async function finishJobs({ stage, way, worker, resident, keepers, open }: Sites
   assert.deepEqual(await jobsAt(stage, resident), [0, 0]);
 }
 
-/** Sends short acks without marks, which equal an open delivery or differ from it in one number. */
+/** Sends short acks without leading zeros, which equal an open delivery or differ from it in one number. */
 async function sendNearMisses({ stage, isLong, resident, open }: Sites): Promise<void> {
   const time = open[1]!.reply.split('.').at(isLong ? -3 : -2)!;
   const misses = ['1.2.2.0', '1.2.2.x', '1.2.2.1700000000', `2.2.2.${time}`, `1.2.1.${time}`, `1.2.3.${time}`];

@@ -457,7 +457,7 @@ export class ConsumerClient {
         // Sends an ack for a message of the same sequence in a former stream of the same name.
         // After the message is removed, a new leader can't distinguish the two.
         if (leader.instance.timeOf(delivery.seq as Seq) > 0) {
-          this.send(leader, ofFormerLife(delivery.reply), '');
+          this.send(leader, ofFormerEpoch(delivery.reply), '');
         }
         return;
       default:
@@ -494,7 +494,7 @@ export class ConsumerClient {
   }
 }
 
-function ofFormerLife(ackSubject: string): string {
+function ofFormerEpoch(ackSubject: string): string {
   return ackSubject
     .split('.')
     .map((token, at) => (at === TIME_TOKEN ? FORMER_TIME_NS : token))

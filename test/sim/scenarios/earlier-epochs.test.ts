@@ -1,6 +1,6 @@
 /**
- * Tests the acks that a cluster repeats, holds back or passes on. They must count for the life of the consumer that has
- * asked for them, and not after a reset or for another consumer of the same name.
+ * Tests the acks that a cluster repeats, holds back or passes on. They must count for the epoch of the consumer that
+ * has asked for them, and not after a reset or for another consumer of the same name.
  */
 import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
@@ -66,7 +66,7 @@ class Site {
     return deliveries;
   }
 
-  async beginLife(way: (typeof WAYS)[number]): Promise<void> {
+  async beginEpoch(way: (typeof WAYS)[number]): Promise<void> {
     if (way === 'reset') {
       assert.ok(await api(this.admin, `CONSUMER.RESET.${CONSUMER}`, { seq: 1 }));
       return;
@@ -109,7 +109,7 @@ for (const way of WAYS) {
       const worker = site.clientAt(site.follower);
       answer(worker, await site.take(worker));
       await stage.world.sleep(50);
-      await site.beginLife(way);
+      await site.beginEpoch(way);
       await site.take(worker);
       site.leader.beginStop('stop');
       await site.assertAllInWork();
@@ -120,7 +120,7 @@ for (const way of WAYS) {
     const site = await Site.open(stage);
     const worker = site.clientAt(site.follower);
     const held = await site.take(worker);
-    await site.beginLife(way);
+    await site.beginEpoch(way);
     await site.take(worker, 1);
     answer(worker, held.slice(1));
     await stage.world.sleep(50);
@@ -138,7 +138,7 @@ for (const way of WAYS) {
     await stage.world.sleep(2000);
     answer(worker, held);
     const confirmation = worker.request(held[0]!.reply, '+ACK', { timeoutMs: 10_000 });
-    await site.beginLife(way);
+    await site.beginEpoch(way);
     await site.take(site.admin);
     mend();
     assert.equal(await confirmation, undefined);
@@ -153,7 +153,7 @@ for (const way of WAYS) {
     const mend = isolate(stage.world, [site.leader]);
     answer(worker, held);
     await site.awaitOtherLeader();
-    await site.beginLife(way);
+    await site.beginEpoch(way);
     await site.take(site.admin);
     mend();
     await stage.healthy();
@@ -162,7 +162,7 @@ for (const way of WAYS) {
 
   scenario(`a consumer that was ${way} gets the acks that were lost with its leader`, { nodes: 5 }, async (stage) => {
     const site = await Site.open(stage);
-    await site.beginLife(way);
+    await site.beginEpoch(way);
     const worker = site.clientAt(site.outsider);
     const held = await site.take(worker);
     await stage.world.sleep(RECORDED_MS);
@@ -182,7 +182,7 @@ scenario('acks on a stalled link miss a reset consumer when their node leads aga
   answer(worker, held);
   assert.ok(await api(site.admin, 'STREAM.LEADER.STEPDOWN.JOBS'));
   await site.awaitOtherLeader();
-  await site.beginLife('reset');
+  await site.beginEpoch('reset');
   await site.take(site.admin);
   assert.ok(await api(site.admin, 'STREAM.LEADER.STEPDOWN.JOBS', { placement: { preferred: site.leader.name } }));
   await stage.eventually(
@@ -195,7 +195,7 @@ scenario('acks on a stalled link miss a reset consumer when their node leads aga
 
 scenario('a reset consumer gets the acks that its deposed leader passes on', { nodes: 3 }, async (stage) => {
   const site = await Site.open(stage);
-  await site.beginLife('reset');
+  await site.beginEpoch('reset');
   const worker = site.clientAt(site.leader);
   const held = await site.take(worker);
   await stage.world.sleep(RECORDED_MS);
@@ -208,7 +208,7 @@ scenario('a reset consumer gets the acks that its deposed leader passes on', { n
 
 scenario('a reset consumer gets the waiting acks of a worker that has changed nodes', { nodes: 3 }, async (stage) => {
   const site = await Site.open(stage);
-  await site.beginLife('reset');
+  await site.beginEpoch('reset');
   const held = await site.take(site.clientAt(site.leader));
   await stage.world.sleep(RECORDED_MS);
   site.leader.kill();
@@ -236,7 +236,7 @@ for (const known of [0, 1]) {
     { nodes: 5 },
     async (stage) => {
       const site = await Site.open(stage);
-      await site.beginLife('created again');
+      await site.beginEpoch('created again');
       const worker = site.clientAt(site.outsider);
       const own = known === 0 ? [] : await site.take(worker, known);
       const held = [...own, ...(await site.take(site.clientAt(site.leader), JOBS - known))];
@@ -260,7 +260,7 @@ scenario(
     const site = await Site.open(stage);
     answer(site.clientAt(site.outsider), await site.take(site.admin));
     await stage.world.sleep(50);
-    await site.beginLife('created again');
+    await site.beginEpoch('created again');
     await site.take(site.admin);
     await stage.world.sleep(RECORDED_MS);
     site.leader.kill();

@@ -21,7 +21,7 @@ const BETWEEN_MS = 2345;
  * A stream that was deleted and created again, with as many messages as before, all of them delivered. Returns the
  * reply subjects of both.
  */
-async function twoLives(
+async function twoEpochs(
   config: Partial<ConsumerConfig> = {},
   replicas = 1,
 ): Promise<{ readonly group: ConsumerGroup; readonly former: readonly string[]; readonly current: readonly string[] }> {
@@ -50,7 +50,7 @@ function timed(reply: string, change: (time: string) => string): string {
 
 for (const ackPolicy of ['explicit', 'all'] as const) {
   test(`acks for messages of a deleted stream do not affect its successor of the same name, with ack_policy ${ackPolicy}`, async () => {
-    const { group, former, current } = await twoLives({ ackPolicy });
+    const { group, former, current } = await twoEpochs({ ackPolicy });
     for (const payload of ['', '+ACK', '+TERM', '+NXT', '-NAK', '+WPI']) {
       for (const reply of former) group.ack(reply, payload, 'answer');
     }
@@ -63,7 +63,7 @@ for (const ackPolicy of ['explicit', 'all'] as const) {
   });
 
   test(`a new leader also ignores acks for messages of the deleted stream, with ack_policy ${ackPolicy}`, async () => {
-    const { group, former, current } = await twoLives({ ackPolicy }, 3);
+    const { group, former, current } = await twoEpochs({ ackPolicy }, 3);
     await group.failOver({ lose: false });
     for (const reply of former) group.ack(reply);
     await group.run(50);
@@ -75,7 +75,7 @@ for (const ackPolicy of ['explicit', 'all'] as const) {
 }
 
 test('a +WPI for a message of a deleted stream does not delay redelivery in its successor of the same name', async () => {
-  const { group, former } = await twoLives({ ackWaitMs: 1000 });
+  const { group, former } = await twoEpochs({ ackWaitMs: 1000 });
   await group.run(900);
   for (const reply of former) group.ack(reply, '+WPI');
   group.pull({ batch: MESSAGES });
@@ -83,7 +83,7 @@ test('a +WPI for a message of a deleted stream does not delay redelivery in its 
 });
 
 test('with ack_policy all, an ack for a deleted message covers earlier ones, but an ack from a deleted stream does not', async () => {
-  const { group, former, current } = await twoLives({ ackPolicy: 'all' });
+  const { group, former, current } = await twoEpochs({ ackPolicy: 'all' });
   await group.remove(3);
   group.ack(former[2]!);
   await group.run(20);
@@ -107,7 +107,7 @@ test('an ack counts even if the client truncated, rounded or dropped the timesta
     () => 'now',
   ];
   for (const change of changes) {
-    const { group, current } = await twoLives();
+    const { group, current } = await twoEpochs();
     const replies = current.map((reply) => timed(reply, change));
     for (const reply of replies) group.ack(reply);
     await group.run(20);
@@ -115,7 +115,7 @@ test('an ack counts even if the client truncated, rounded or dropped the timesta
   }
 });
 
-const NEW_LIVES = {
+const NEW_EPOCHS = {
   reset: (group: ConsumerGroup) => group.settle(group.consumers.reset('C', 1)),
   async 'created again'(group: ConsumerGroup) {
     const { config } = group.info();
@@ -125,12 +125,12 @@ const NEW_LIVES = {
 };
 const FIRST_ATTEMPTS = ['1#1', '2#1', '3#1', '4#1', '5#1'];
 
-/** Salvages a consumer in its second life, with all messages delivered. `lost`: the kind of page that was damaged. */
-async function salvagedLife(lost?: string): Promise<{ readonly salvaged: ConsumerGroup; readonly replies: string[] }> {
+/** Salvages a consumer in its second epoch, with all messages delivered. `lost`: the kind of page that was damaged. */
+async function salvagedEpoch(lost?: string): Promise<{ readonly salvaged: ConsumerGroup; readonly replies: string[] }> {
   const [damaged, salvaged] = [await ConsumerGroup.open(), await ConsumerGroup.open()];
   for (const group of [damaged, salvaged]) await group.storeMany(MESSAGES);
   await damaged.create(consumerConfig({}));
-  await NEW_LIVES['created again'](damaged);
+  await NEW_EPOCHS['created again'](damaged);
   const replies = await repliesOf(damaged);
   await damaged.run(200);
   const pages: [Buffer, Buffer][] = [];
@@ -151,37 +151,37 @@ async function assertIgnored(group: ConsumerGroup, replies: readonly string[]): 
 
 for (const lost of [undefined, 'globals']) {
   test(`a salvaged consumer counts the acks of its open deliveries, and its successor does not (lost page: ${lost ?? 'none'})`, async () => {
-    const { salvaged, replies } = await salvagedLife(lost);
+    const { salvaged, replies } = await salvagedEpoch(lost);
     salvaged.ack(replies[0]!);
     await salvaged.run(200);
     assert.equal(salvaged.info().numAckPending, MESSAGES - 1);
-    await NEW_LIVES['created again'](salvaged);
+    await NEW_EPOCHS['created again'](salvaged);
     await assertIgnored(salvaged, replies);
   });
 }
 
 test('a salvaged consumer has a number, so it ignores the acks of the one that it had replaced', async () => {
-  const { salvaged, replies } = await salvagedLife();
+  const { salvaged, replies } = await salvagedEpoch();
   salvaged.ack(replies[0]!.replaceAll(/\.0+(?=\d)/g, '.'));
   await salvaged.run(200);
   assert.equal(salvaged.info().numAckPending, MESSAGES);
 });
 
 test('the acks for a consumer that a salvage has lost do not count for its successor', async () => {
-  const { salvaged, replies } = await salvagedLife('consumer');
+  const { salvaged, replies } = await salvagedEpoch('consumer');
   await salvaged.create(consumerConfig({}));
   await assertIgnored(salvaged, replies);
 });
 
-for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
+for (const [way, beginEpoch] of Object.entries(NEW_EPOCHS)) {
   for (const ackPolicy of ['explicit', 'all'] as const) {
     test(`after a consumer with ack_policy ${ackPolicy} was ${way}, only the acks of its new deliveries count`, async () => {
       const group = await groupWith({ ackPolicy }, MESSAGES, { replicas: 3 });
       const former = await repliesOf(group);
-      await beginLife(group);
+      await beginEpoch(group);
       former.push(...(await repliesOf(group)));
       await group.restart(1);
-      await beginLife(group);
+      await beginEpoch(group);
       const current = await repliesOf(group);
       await group.run(200);
       await group.failOver({ lose: false });
@@ -198,7 +198,7 @@ for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
     test(`after a consumer with ack_policy ${ackPolicy} was ${way}, a new leader takes no earlier ack for a proof`, async () => {
       const group = await groupWith({ ackPolicy }, MESSAGES, { replicas: 3 });
       const former = await repliesOf(group);
-      await beginLife(group);
+      await beginEpoch(group);
       // The next leader knows the consumer from a checkpoint, and its clock is an hour behind.
       await group.restart(1, -3_600_000);
       await group.failOver({ lose: false });
@@ -211,10 +211,10 @@ for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
     });
   }
 
-  test(`after a consumer was ${way}, an earlier life's +NXT finishes no message, but fetches the next one`, async () => {
+  test(`after a consumer was ${way}, an earlier epoch's +NXT finishes no message, but fetches the next one`, async () => {
     const group = await groupWith({}, MESSAGES);
     const [former] = await repliesOf(group);
-    await beginLife(group);
+    await beginEpoch(group);
     group.pull({ batch: 1 });
     await group.run(20);
     group.ack(former!, '+NXT', 'inbox');
@@ -222,9 +222,9 @@ for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
     assert.equal(group.info().numAckPending, 2);
   });
 
-  test(`after a consumer was ${way}, an ack of the new life proves its unrecorded delivery`, async () => {
+  test(`after a consumer was ${way}, an ack of the new epoch proves its unrecorded delivery`, async () => {
     const group = await groupWith({}, MESSAGES, { replicas: 3 });
-    await beginLife(group);
+    await beginEpoch(group);
     await group.restart(1);
     group.pull({ batch: MESSAGES });
     const sent = await group.run(1);
@@ -238,10 +238,10 @@ for (const [way, beginLife] of Object.entries(NEW_LIVES)) {
   });
 }
 
-test('only messages that an earlier life with acks can have delivered are marked', async () => {
+test('only messages that an earlier epoch with acks can have delivered get leading zeros', async () => {
   const group = await groupWith({}, MESSAGES - 1);
   const attemptsTokens = async (): Promise<string[]> => (await repliesOf(group)).map((reply) => reply.split('.')[4]!);
-  await NEW_LIVES.reset(group);
+  await NEW_EPOCHS.reset(group);
   await group.storeMany(1);
   assert.deepEqual(await attemptsTokens(), ['01', '01', '01', '01', '1']);
 
@@ -252,7 +252,7 @@ test('only messages that an earlier life with acks can have delivered are marked
 });
 
 test("a mirror accepts plain acks for its deliveries from before the upgrade, and its origin's for no later ones", async () => {
-  let level: number = LEVEL_OF.markedAcks - 1;
+  let level: number = LEVEL_OF.ackEpochs - 1;
   const group = await groupWith({}, MESSAGES, { replicas: 3, clusterLevel: () => level });
   for (const { host } of group.replicas) Object.defineProperty(host, 'beganAsMirror', { value: true });
   await group.failOver({ lose: false });
@@ -263,10 +263,10 @@ test("a mirror accepts plain acks for its deliveries from before the upgrade, an
     return reply.replaceAll(/\.0+(?=\d)/g, '.');
   };
   const before = await take();
-  level = LEVEL_OF.markedAcks;
+  level = LEVEL_OF.ackEpochs;
   const after = await take();
   await group.failOver({ lose: false });
-  for (const { host } of group.replicas) assert.ok(host.applyLevel >= LEVEL_OF.markedAcks);
+  for (const { host } of group.replicas) assert.ok(host.applyLevel >= LEVEL_OF.ackEpochs);
   for (const reply of [before, after]) group.ack(reply);
   await group.run(50);
   assert.deepEqual([group.info().ackFloor.streamSeq, group.info().numAckPending], [1, 1]);
@@ -302,7 +302,7 @@ for (const beganAsMirror of [false, true]) {
 
 test('a page of version 0.9 does not say where its consumer began, even if it has kept that from before a reset', () => {
   const state = new ReplicatedConsumer({ id: 2, name: 'C', createdUs: 1 as TimestampUs }, consumerConfig({}), 1);
-  state.earlierLivesThrough = 7;
+  state.earlierEpochsThrough = 7;
   const page = encodeConsumer(state);
   const textPage = (text: string): Buffer => {
     const writer = new ByteWriter();
@@ -312,7 +312,7 @@ test('a page of version 0.9 does not say where its consumer began, even if it ha
   const plain = page.subarray(0, -textPage('life 2 7').length);
   const pages = [page, plain, Buffer.concat([plain, textPage('life 1 7')])];
   assert.deepEqual(
-    pages.map((each) => decodeConsumer(each).state.earlierLivesThrough),
+    pages.map((each) => decodeConsumer(each).state.earlierEpochsThrough),
     [7, Infinity, Infinity],
   );
 });
@@ -322,7 +322,7 @@ test('a consumer from a checkpoint of version 0.9 may have begun after any messa
   await group.storeMany(MESSAGES);
   const { registry } = group.replicas[1]!.consumers as unknown as { registry: ConsumerRegistry };
   registry.pages.willChange(registry.get('C')!.replicated);
-  Object.assign(registry.get('C')!.replicated, { earlierLivesThrough: Infinity, life: undefined });
+  Object.assign(registry.get('C')!.replicated, { earlierEpochsThrough: Infinity, epoch: undefined });
   await group.restart(1);
   await group.storeMany(1);
   group.pull({ batch: MESSAGES + 1 });
@@ -340,12 +340,12 @@ function positionOf(delivery: Sent) {
   return { ...place(delivery), timeUs: Number(delivery.reply.split('.').at(-2)!.slice(0, -3)) };
 }
 
-test('a reader without acks continues after its last message only if no earlier life can have sent that', async () => {
-  const firstAfter = async (config: Partial<ConsumerConfig>, way: keyof typeof NEW_LIVES): Promise<number> => {
+test('a reader without acks continues after its last message only if no earlier epoch can have sent that', async () => {
+  const firstAfter = async (config: Partial<ConsumerConfig>, way: keyof typeof NEW_EPOCHS): Promise<number> => {
     const group = await groupWith({ ackPolicy: 'none', durableName: '', ...config }, MESSAGES, { replicas: 3 });
     group.pull({ batch: 3 });
     const last = (await group.run(20)).at(-1)!;
-    await NEW_LIVES[way](group);
+    await NEW_EPOCHS[way](group);
     await group.failOver({ lose: false });
     group.consumers.withdrawPulls('C', 'inbox', positionOf(last));
     group.pull({ batch: 1 });
@@ -359,7 +359,7 @@ test('a reader without acks continues after its last message only if no earlier 
 test('a reader without acks gets deliveries again that were lost on their way, also after a reset', async () => {
   const config = { ackPolicy: 'none', durableName: '', memStorage: true, numReplicas: 1 } as const;
   const group = await groupWith(config, MESSAGES, { replicas: 3 });
-  await NEW_LIVES.reset(group);
+  await NEW_EPOCHS.reset(group);
   group.pull({ batch: 4 });
   const [, second] = await group.run(20);
   group.consumers.withdrawPulls('C', 'inbox', positionOf(second!));

@@ -1,12 +1,13 @@
 /**
- * Says in an ack's subject which consumer life and which copy of a stream has made the delivery. Both are numbers, written
- * as leading zeros: `$JS.ACK.S.w.001.017.…` has the same tokens, values and permissions as `$JS.ACK.S.w.1.17.…`. Client
- * libraries ignore zeros before the attempts and the stream sequence, but some compare the other tokens as text.
+ * Says in an ack's subject which consumer epoch and which copy of a stream has made the delivery. Both are numbers,
+ * written as leading zeros: `$JS.ACK.S.w.001.017.…` has the same tokens, values and permissions as
+ * `$JS.ACK.S.w.1.17.…`. Client libraries ignore zeros before the attempts and the stream sequence, but some compare the
+ * other tokens as text.
  *
- * - The zeros before the attempts name the life, which begins when a consumer is created or reset. A message that no
- *   earlier life can have delivered has none.
+ * - The zeros before the attempts name the epoch, which begins when a consumer is created or reset. A message that no
+ *   earlier epoch can have delivered has none.
  * - The zeros before the sequence name the copy. A mirror and a restored stream have the sequences and times of their
- *   original, which has none. A copy also counts its lives from its own start, so two copies differ in either token.
+ *   original, which has none. A copy also counts its epochs from its own start, so two copies differ in either token.
  */
 import { crc32c } from '../../base/bytes/checksum.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -23,31 +24,31 @@ export interface CopyFacts {
   readonly beganAsMirror: boolean;
 }
 
-export class AckMarks {
+export class AckEpoch {
   /** Messages that were stored before this time are copies: a restored message is older than its stream. */
   readonly copiedBeforeUs: number;
-  /** An earlier life may have delivered the messages up to this sequence. */
+  /** An earlier epoch may have delivered the messages up to this sequence. */
   readonly repeatedThrough: number;
   readonly #copyZeros: number;
-  readonly #lifeZeros: number;
-  readonly #lifeZerosOfCopy: number;
+  readonly #epochZeros: number;
+  readonly #epochZerosOfCopy: number;
 
   constructor(
     { account, createdUs, beganAsMirror }: CopyFacts,
-    { life = 0, earlierLivesThrough = 0 }: Partial<Pick<ReplicatedConsumer, 'life' | 'earlierLivesThrough'>> = {},
+    { epoch = 0, earlierEpochsThrough = 0 }: Partial<Pick<ReplicatedConsumer, 'epoch' | 'earlierEpochsThrough'>> = {},
   ) {
     const identity = crc32c(Buffer.from(`${account} ${createdUs}`));
     this.copiedBeforeUs = beganAsMirror ? Infinity : createdUs;
-    this.repeatedThrough = life === 0 ? 0 : earlierLivesThrough;
+    this.repeatedThrough = epoch === 0 ? 0 : earlierEpochsThrough;
     this.#copyZeros = zerosFor(identity);
-    this.#lifeZeros = zerosFor(life - 1);
-    this.#lifeZerosOfCopy = zerosFor(Math.floor(identity / MAX_ZEROS) + life);
+    this.#epochZeros = zerosFor(epoch - 1);
+    this.#epochZerosOfCopy = zerosFor(Math.floor(identity / MAX_ZEROS) + epoch);
   }
 
   /** The number of zeros before the attempts of message `seq`, which was stored at `timeUs`. */
-  lifeZeros(seq: number, timeUs: number): number {
-    if (timeUs < this.copiedBeforeUs) return this.#lifeZerosOfCopy;
-    return seq <= this.repeatedThrough ? this.#lifeZeros : 0;
+  epochZeros(seq: number, timeUs: number): number {
+    if (timeUs < this.copiedBeforeUs) return this.#epochZerosOfCopy;
+    return seq <= this.repeatedThrough ? this.#epochZeros : 0;
   }
 
   /** The number of zeros before the sequence of a message that was stored at `timeUs`. */
@@ -57,7 +58,7 @@ export class AckMarks {
 }
 
 /** For a consumer that takes no acks. */
-export const NO_MARKS = new AckMarks({ account: '', createdUs: -Infinity, beganAsMirror: false });
+export const NO_ACK_EPOCH = new AckEpoch({ account: '', createdUs: -Infinity, beganAsMirror: false });
 
 export function takesAcks({ ackPolicy }: ConsumerConfig): boolean {
   return ackPolicy === 'explicit' || ackPolicy === 'all';

@@ -1,17 +1,17 @@
 /**
  * A workload in which a consumer is reset, or deleted and created again, while workers still hold its messages. Each
- * life must deliver every message until a worker answers a delivery of that life.
+ * epoch must deliver every message until a worker answers a delivery of that epoch.
  *
- * The checker knows the life of each delivery from its own order of steps: a life begins while no pull request is open.
- * Late acks come at any time, also when the new life has delivered their messages again. And an ack of the present life
- * must be confirmed, through whichever node it is sent.
+ * The checker knows the epoch of each delivery from its own order of steps: an epoch begins while no pull request is
+ * open. Late acks come at any time, also when the new epoch has delivered their messages again. And an ack of the
+ * present epoch must be confirmed, through whichever node it is sent.
  */
 import type { Client } from '../clients/client.ts';
 import { ackConfirmed, api, type Delivery, fetch, NS_PER_MS } from '../clients/jetstream.ts';
 import type { Stage, Workload } from '../stage.ts';
 import { PublishHistory } from './publish-history.ts';
 
-const STREAM = 'LIVES';
+const STREAM = 'EPOCHS';
 const CONSUMER = `${STREAM}.replayed`;
 const BACKLOG = 5;
 const ACK_WAIT_MS = 1000;
@@ -20,12 +20,12 @@ const RETRY_MS = 100;
 const FINISHING = ['+ACK', '', '+TERM', '+NXT'];
 const ALL_KINDS = [...FINISHING, '-NAK', '+WPI'];
 
-export const lives: Workload = async (stage) => {
+export const epochs: Workload = async (stage) => {
   const replays = new Replays(stage);
   await replays.prepare();
   let isOver = false;
   void (async () => {
-    do await replays.playLife();
+    do await replays.playEpoch();
     while (!stage.faultsAreOver);
     isOver = true;
   })();
@@ -43,17 +43,19 @@ class Replays {
   readonly #admin: Client;
   readonly #workers: readonly Client[];
   readonly #ackPolicy: 'explicit' | 'all';
-  #life = 1;
-  /** The life with which the consumer was last created. Its description names that, so that it differs from the former. */
+  #epoch = 1;
+  /**
+   * The epoch with which the consumer was last created. Its description names that, so that it differs from the former.
+   */
   #createdAs = 1;
   #step = 'begins';
-  /** The messages for which no worker has sent an ack in this life. */
+  /** The messages for which no worker has sent an ack in this epoch. */
   #open = new Set<number>();
-  /** The messages whose acks were confirmed in this life. */
+  /** The messages whose acks were confirmed in this epoch. */
   readonly #confirmed = new Set<number>();
-  /** True once a call has failed. It may still take effect, and so begin a life that the checker doesn't know of. */
+  /** True once a call has failed. It may still take effect, and so begin an epoch that the checker doesn't know of. */
   #mayHaveStrayCall = false;
-  /** The deliveries that workers answer in the next life. */
+  /** The deliveries that workers answer in the next epoch. */
   readonly #held: (readonly [Client, Delivery])[] = [];
 
   constructor(stage: Stage) {
@@ -66,23 +68,23 @@ class Replays {
   }
 
   get awaited(): string {
-    return `life ${this.#life} of ${CONSUMER} ${this.#step}`;
+    return `epoch ${this.#epoch} of ${CONSUMER} ${this.#step}`;
   }
 
   async prepare(): Promise<void> {
     const stage = this.#stage;
-    await stage.addStream(STREAM, { subjects: ['lives.*'] });
+    await stage.addStream(STREAM, { subjects: ['epochs.*'] });
     for (let count = 0; count < BACKLOG; count++) await stage.eventually('a job is stored', () => this.#publish());
     await stage.eventually(`${CONSUMER} is created`, () => this.#create());
   }
 
-  async playLife(): Promise<void> {
+  async playEpoch(): Promise<void> {
     const { world, random, history } = this.#stage;
     const late = random.shuffled(this.#held.splice(0));
     await this.#answerLate(late.splice(0, random.integer(0, late.length + 1)));
     if (random.chance(0.3)) await this.#publish();
     this.#open = new Set(this.#publishes.acknowledged().map(({ seq }) => seq!));
-    // These deliveries get no answer in this life, so their messages must come again.
+    // These deliveries get no answer in this epoch, so their messages must come again.
     for (const worker of this.#workers) {
       for (const delivery of await this.#fetch(worker)) this.#held.push([worker, delivery]);
     }
@@ -90,8 +92,8 @@ class Replays {
     await world.sleep(2 * ACK_WAIT_MS * random.next());
     const last = await this.#workOff();
     if (last !== undefined) await this.#confirm(last);
-    history.count('consumer lives');
-    if (!this.#stage.faultsAreOver) await this.#beginLife();
+    history.count('consumer epochs');
+    if (!this.#stage.faultsAreOver) await this.#beginEpoch();
   }
 
   async #answerLate(held: readonly (readonly [Client, Delivery])[]): Promise<void> {
@@ -99,7 +101,7 @@ class Replays {
     for (const [worker, { reply }] of held) {
       await world.sleep(random.pick([0, 0, 500]) * random.next());
       worker.publish(reply, random.pick(ALL_KINDS));
-      history.count('acks of earlier lives');
+      history.count('acks of earlier epochs');
     }
   }
 
@@ -108,7 +110,7 @@ class Replays {
     const { world, random } = this.#stage;
     let last: Delivery | undefined;
     while (this.#open.size > 0) {
-      this.#step = `delivers ${[...this.#open].join()}, for which no worker of that life has sent an ack`;
+      this.#step = `delivers ${[...this.#open].join()}, for which no worker of that epoch has sent an ack`;
       const worker = random.pick(this.#workers);
       const deliveries = await this.#fetch(worker);
       await Promise.all(deliveries.map((delivery) => this.#finish(worker, delivery)));
@@ -147,14 +149,14 @@ class Replays {
     for (const delivery of deliveries) {
       const { id } = this.#publishes.seen(delivery);
       const isFinal = this.#confirmed.has(delivery.seq) && !this.#mayHaveStrayCall;
-      history.check(!isFinal, () => `life ${this.#life} of ${CONSUMER} delivered ${id} after its ack was confirmed`);
+      history.check(!isFinal, () => `epoch ${this.#epoch} of ${CONSUMER} delivered ${id} after its ack was confirmed`);
     }
     return deliveries;
   }
 
-  async #beginLife(): Promise<void> {
+  async #beginEpoch(): Promise<void> {
     const { world, random, firstSeq } = this.#stage;
-    this.#life++;
+    this.#epoch++;
     this.#step = 'begins';
     this.#confirmed.clear();
     const isReset = random.chance(0.5);
@@ -163,7 +165,7 @@ class Replays {
         if (this.#mayHaveStrayCall) await this.#create();
         if (await api(this.#admin, `CONSUMER.RESET.${CONSUMER}`, { seq: firstSeq })) return;
       } else {
-        this.#createdAs = this.#life;
+        this.#createdAs = this.#epoch;
         if (!(await api(this.#admin, `CONSUMER.DELETE.${CONSUMER}`))) this.#mayHaveStrayCall = true;
         if (await this.#create()) return;
       }
@@ -172,11 +174,11 @@ class Replays {
     }
   }
 
-  /** Fails if the consumer that an earlier life has created is still there. */
+  /** Fails if the consumer that an earlier epoch has created is still there. */
   #create(): Promise<object | undefined> {
     const config = {
       durable_name: CONSUMER.split('.')[1],
-      description: `life ${this.#createdAs}`,
+      description: `epoch ${this.#createdAs}`,
       ack_policy: this.#ackPolicy,
       ack_wait: ACK_WAIT_MS * NS_PER_MS,
     };
@@ -184,6 +186,6 @@ class Replays {
   }
 
   async #publish(): Promise<number | undefined> {
-    return (await this.#publishes.publish(this.#admin, 'lives.job')).seq;
+    return (await this.#publishes.publish(this.#admin, 'epochs.job')).seq;
   }
 }
