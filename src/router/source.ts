@@ -3,7 +3,7 @@
  * sender's last subject, since the next message often has the same.
  */
 import type { DeliveryStamp } from '../base/delivery/delivery-stamp.ts';
-import type { SeriesPlace } from '../base/delivery/series-place.ts';
+import type { SeriesPosition } from '../base/delivery/series-position.ts';
 import type { Message } from '../protocol/index.ts';
 import type { AccountSubjects } from './account-subjects.ts';
 import type { MatchedGroup, MatchResult } from './match/match-result.ts';
@@ -42,7 +42,7 @@ export class Source implements Sender {
   /** Goes to other nodes with the current message, if a consumer delivers that. */
   stamp: DeliveryStamp | undefined;
   /** Defined if subscriptions that have had the current message must not get it again. It goes to other nodes too. */
-  place: SeriesPlace | undefined;
+  position: SeriesPosition | undefined;
   /** Mapping for the subject of the current message. Undefined: there is none. */
   mapping: CompiledMapping | undefined;
   /** Whether `mapping` has chosen to lose the current message. */

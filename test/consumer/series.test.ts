@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DeliveryTracking } from '../../src/base/delivery/delivery-stamp.ts';
-import type { SeriesPlace } from '../../src/base/delivery/series-place.ts';
+import type { SeriesPosition } from '../../src/base/delivery/series-position.ts';
 import type { Outlet } from '../../src/consumer/index.ts';
 import { ReceivedSeries } from '../../src/router/received-series.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
@@ -30,14 +30,14 @@ for (const seed of seedsUpTo(SEEDS)) {
     const droppedWrongly: number[] = [];
     let lossRate = 0;
     let stored = 0;
-    const arrive = ({ place }: DeliveryTracking, seq: number): void => {
-      assert.equal(place?.seq, seq);
+    const arrive = ({ position }: DeliveryTracking, seq: number): void => {
+      assert.equal(position?.seq, seq);
       if (random.chance(lossRate)) return;
-      if (received.includes(place)) {
+      if (received.includes(position)) {
         (had.has(seq) ? dropped : droppedWrongly).push(seq);
         return;
       }
-      received.add(place);
+      received.add(position);
       had.add(seq);
     };
     for (const { outlet } of group.replicas) {
@@ -78,7 +78,7 @@ for (const seed of seedsUpTo(SEEDS)) {
   });
 }
 
-const THIRD: SeriesPlace = { series: 7, consumerSeq: 3, seq: 30, timeUs: 3000, afterSeq: 20 };
+const THIRD: SeriesPosition = { series: 7, consumerSeq: 3, seq: 30, timeUs: 3000, afterSeq: 20 };
 
 test('a delivery is new if any of its numbers lies beyond those that the subscription has had', () => {
   const received = new ReceivedSeries();

@@ -41,28 +41,34 @@ test('nodes of the first version deliver traced messages, and drop those that on
   }
 });
 
-test("a delivery's place travels as a group that means nothing else, whatever its bytes", () => {
+test("a delivery's position travels as a group that means nothing else, whatever its bytes", () => {
   // The last two numbers are the bytes of ` q`, with which the key of a queue group ends.
-  const place = { series: 2 ** 48 - 1, timeUs: 1798301234567891, consumerSeq: 2 ** 53 - 1, seq: 0x20, afterSeq: 0x71 };
+  const position = {
+    series: 2 ** 48 - 1,
+    timeUs: 1798301234567891,
+    consumerSeq: 2 ** 53 - 1,
+    seq: 0x20,
+    afterSeq: 0x71,
+  };
   const message = new Message();
   message.setSubject(Buffer.from('s'), 0, 1);
   const builder = new FrameBuilder();
   const route = { subject: undefined, plain: true, groups: [], traced: false, wantsReceipt: false };
   builder.begin('A');
-  builder.add(message, { ...route, place });
-  builder.add(message, { ...route, place, groups: [Buffer.from('s q'), spokeKey('west')] });
+  builder.add(message, { ...route, position });
+  builder.add(message, { ...route, position, groups: [Buffer.from('s q'), spokeKey('west')] });
   builder.add(message, { ...route, groups: [Buffer.from('#.a.filter.that.begins.with.the.mark q')] });
   builder.add(message, route);
   const reader = new RoutedFrameReader();
   assert.ok(reader.open(builder.take()));
   for (const expected of [
-    [place, false, ''],
-    [place, true, 'west'],
+    [position, false, ''],
+    [position, true, 'west'],
     [undefined, true, ''],
     [undefined, false, ''],
   ]) {
     assert.ok(reader.next(message));
-    assert.deepEqual([reader.place, reader.names({ nameBytes: Buffer.from('q') }), reader.spokeCluster], expected);
+    assert.deepEqual([reader.position, reader.names({ nameBytes: Buffer.from('q') }), reader.spokeCluster], expected);
     assert.deepEqual([reader.refusedBy, message.isFromClient], [[], false]);
   }
 });

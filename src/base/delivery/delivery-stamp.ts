@@ -2,7 +2,7 @@
  * The numbers that identify one delivery of a consumer (its *stamp*), and travel with the message to the client's node.
  * That is the *delivering node*: it can tell a later leader that the message never arrived.
  */
-import type { SeriesPlace } from './series-place.ts';
+import type { SeriesPosition } from './series-position.ts';
 
 export interface DeliveryStamp {
   /** The stream's Raft group, and the term of the leader that sent the message. */
@@ -45,5 +45,5 @@ export interface DeliveryTracking {
   wantsReceipt: boolean;
   stamp: DeliveryStamp | undefined;
   /** Defined if a subscription that has had the message must not get it again. It follows the message of a run. */
-  place?: SeriesPlace | undefined;
+  position?: SeriesPosition | undefined;
 }

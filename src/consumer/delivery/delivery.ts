@@ -1,7 +1,7 @@
 /** The run of messages that a consumer sends now, with their ack subjects. Each consumer reuses one object. */
 import { NO_ITEMS } from '../../base/collections/collections.ts';
 import type { MessageRun } from '../../base/delivery/message-run.ts';
-import { emptyPlace, type SeriesPlace } from '../../base/delivery/series-place.ts';
+import { emptyPosition, type SeriesPosition } from '../../base/delivery/series-position.ts';
 import { emptyStoredMessage, type StoredMessage } from '../../stream/index.ts';
 import type { AckReplyWriter } from '../acks/ack-subject.ts';
 import type { DeliveryTarget } from '../types.ts';
@@ -12,8 +12,8 @@ export class Delivery implements MessageRun<StoredMessage> {
   target: DeliveryTarget | undefined;
   /** True if the log names the nodes that pass the messages on, which then need their stamps. */
   hasDeliveringNodes = false;
-  /** The place of `message`. Undefined unless the consumer repeats unconfirmed deliveries. */
-  place: SeriesPlace | undefined;
+  /** The position of `message`. Undefined unless the consumer repeats unconfirmed deliveries. */
+  position: SeriesPosition | undefined;
   /** The messages as they must be sent. */
   messages: readonly StoredMessage[] = NO_ITEMS;
   /** Number of messages that the sender has reached, `message` included. */
@@ -43,17 +43,17 @@ export class Delivery implements MessageRun<StoredMessage> {
   }
 
   /** Call it after `begin`. `afterSeq`: the stream sequence that the consumer had reached before. */
-  placeIn(series: number, afterSeq: number): void {
-    const place = (this.place ??= emptyPlace());
-    place.series = series;
-    this.#moveTo(place, afterSeq);
+  positionIn(series: number, afterSeq: number): void {
+    const position = (this.position ??= emptyPosition());
+    position.series = series;
+    this.#moveTo(position, afterSeq);
   }
 
-  #moveTo(place: SeriesPlace, afterSeq: number): void {
-    place.afterSeq = afterSeq;
-    place.seq = this.message.seq;
-    place.timeUs = this.message.timestampUs;
-    place.consumerSeq = this.consumerSeq + this.reached - 1;
+  #moveTo(position: SeriesPosition, afterSeq: number): void {
+    position.afterSeq = afterSeq;
+    position.seq = this.message.seq;
+    position.timeUs = this.message.timestampUs;
+    position.consumerSeq = this.consumerSeq + this.reached - 1;
   }
 
   /** Only first attempts follow each other. */
@@ -63,7 +63,7 @@ export class Delivery implements MessageRun<StoredMessage> {
     const { seq, timestampUs } = (this.message = this.messages[at]!);
     this.replyBytes = this.replies.write(1, seq, this.consumerSeq + at, timestampUs, this.#left - at);
     this.reached = at + 1;
-    if (this.place !== undefined) this.#moveTo(this.place, this.place.seq);
+    if (this.position !== undefined) this.#moveTo(this.position, this.position.seq);
     return true;
   }
 

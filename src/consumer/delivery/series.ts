@@ -1,4 +1,6 @@
-/** Identifies the series of a consumer's deliveries (base/delivery/series-place.ts), in the same way on every leader. */
+/**
+ * Identifies the series of a consumer's deliveries (base/delivery/series-position.ts), in the same way on every leader.
+ */
 import { numericHash } from '../../base/text/short-hash.ts';
 import type { CoreEnvironment } from '../core/environment.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';

@@ -13,8 +13,8 @@
  * message came from. Receivers deliver to their own subscribers only, and to servers beyond their leaf links: a message
  * only goes on to another node if no member of the queue group that it names takes it. If members have refused it, a
  * group `!` says so, and `!name` names each earlier node that has refused. A group `?` marks the headers as a client's
- * own. The first group may be a delivery's place (base/delivery/series-place.ts): `# | f64 series | f64 timeUs |
- * consumerSeq | seq | afterSeq | blank`. Since no queue's name is empty, a node that doesn't know places ignores it.
+ * own. The first group may be a delivery's position (base/delivery/series-position.ts): `# | f64 series | f64 timeUs |
+ * consumerSeq | seq | afterSeq | blank`. Since no queue's name is empty, a node that doesn't know positions ignores it.
  *
  * TRACED says that the message's sender has requested a trace of the message's path. Trace-only messages, which must
  * not be delivered, travel in frames with a separate version. RECEIPT asks the node to tell the message's consumer which
@@ -25,7 +25,7 @@
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { copyBytes, enlarged, varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
 import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
-import { emptyPlace, type SeriesPlace } from '../../base/delivery/series-place.ts';
+import { emptyPosition, type SeriesPosition } from '../../base/delivery/series-position.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
 
 const VERSION = 1;
@@ -50,11 +50,11 @@ const RECORD_FRAMING_BYTES = 1 + 6 * MAX_VARINT_BYTES + 4 * MAX_STAMP_NUMBER_BYT
 
 const BLANK = 0x20;
 const REFUSAL = 0x21;
-const PLACE_MARK = 0x23;
-/** The mark and the two doubles of a place. */
-const PLACE_HEAD_BYTES = 17;
+const POSITION_PREFIX = 0x23;
+/** The prefix and the two doubles of a position. */
+const POSITION_HEAD_BYTES = 17;
 /** With its length, its three varints and its blank. */
-const MAX_PLACE_BYTES = 2 + PLACE_HEAD_BYTES + 3 * MAX_STAMP_NUMBER_BYTES;
+const MAX_POSITION_BYTES = 2 + POSITION_HEAD_BYTES + 3 * MAX_STAMP_NUMBER_BYTES;
 /** The entry in a record's groups that stands for `Message.isFromClient`. */
 export const CLIENT_KEY = Buffer.from('?');
 
@@ -104,16 +104,16 @@ export class FrameBuilder {
       readonly traced: boolean;
       readonly wantsReceipt: boolean;
       readonly stamp?: DeliveryStamp | undefined;
-      readonly place?: SeriesPlace | undefined;
+      readonly position?: SeriesPosition | undefined;
     },
   ): void {
     const wireBytes = message.subjectEnd - message.subjectStart;
     const replyBytes = message.replyEnd - message.replyStart;
     const headerBytes = message.headersEnd - message.headersStart;
     const payloadBytes = message.payloadEnd - message.payloadStart;
-    const { place } = route;
-    const groupCount = route.groups.length + (place === undefined ? 0 : 1);
-    let groupBytes = place === undefined ? 0 : MAX_PLACE_BYTES;
+    const { position } = route;
+    const groupCount = route.groups.length + (position === undefined ? 0 : 1);
+    let groupBytes = position === undefined ? 0 : MAX_POSITION_BYTES;
     for (const group of route.groups) groupBytes += group.length + MAX_VARINT_BYTES;
     const routeBytes = route.subject?.length ?? 0;
     this.#reserve(RECORD_FRAMING_BYTES + routeBytes + wireBytes + replyBytes + groupBytes + headerBytes + payloadBytes);
@@ -135,14 +135,14 @@ export class FrameBuilder {
     if (headerBytes > 0) at = writeVarint(frame, at, headerBytes);
     at = writeVarint(frame, at, payloadBytes);
     if (groupCount > 0) at = writeVarint(frame, at, groupCount);
-    if (place !== undefined) at = writeVarint(frame, at, placeBytes(place));
+    if (position !== undefined) at = writeVarint(frame, at, positionBytes(position));
     for (const group of route.groups) at = writeVarint(frame, at, group.length);
     if (route.stamp !== undefined) at = writeStamp(frame, at, route.stamp);
 
     if (route.subject !== undefined) at = copyBytes(frame, at, route.subject, 0, routeBytes);
     at = copyBytes(frame, at, message.subjectBuffer, message.subjectStart, message.subjectEnd);
     at = copyBytes(frame, at, message.replyBuffer, message.replyStart, message.replyEnd);
-    if (place !== undefined) at = writePlace(frame, at, place);
+    if (position !== undefined) at = writePosition(frame, at, position);
     for (const group of route.groups) at = copyBytes(frame, at, group, 0, group.length);
     at = copyBytes(frame, at, message.buffer, message.headersStart, message.headersEnd);
     this.#used = copyBytes(frame, at, message.buffer, message.payloadStart, message.payloadEnd);
@@ -167,12 +167,16 @@ function writeStamp(frame: Buffer, start: number, { group, term, consumerId, con
   return writeVarint(frame, writeVarint(frame, at, consumerId), consumerSeq);
 }
 
-function placeBytes({ consumerSeq, seq, afterSeq }: SeriesPlace): number {
-  return PLACE_HEAD_BYTES + varintBytes(consumerSeq) + varintBytes(seq) + varintBytes(afterSeq) + 1;
+function positionBytes({ consumerSeq, seq, afterSeq }: SeriesPosition): number {
+  return POSITION_HEAD_BYTES + varintBytes(consumerSeq) + varintBytes(seq) + varintBytes(afterSeq) + 1;
 }
 
-function writePlace(frame: Buffer, start: number, { series, timeUs, consumerSeq, seq, afterSeq }: SeriesPlace): number {
-  frame[start] = PLACE_MARK;
+function writePosition(
+  frame: Buffer,
+  start: number,
+  { series, timeUs, consumerSeq, seq, afterSeq }: SeriesPosition,
+): number {
+  frame[start] = POSITION_PREFIX;
   let at = frame.writeDoubleBE(timeUs, frame.writeDoubleBE(series, start + 1));
   at = writeVarint(frame, writeVarint(frame, writeVarint(frame, at, consumerSeq), seq), afterSeq);
   frame[at] = BLANK;
@@ -190,7 +194,7 @@ export class RoutedFrameReader {
   traced = false;
   wantsReceipt = false;
   stamp: DeliveryStamp | undefined;
-  place: SeriesPlace | undefined;
+  position: SeriesPosition | undefined;
   /** Whether the messages of this frame must not be delivered. */
   onlyTraces = false;
   /** Defined if the frame is a notice of a slow reader, and has no messages. */
@@ -201,7 +205,7 @@ export class RoutedFrameReader {
   groupStarts: number[] = [];
   groupEnds: number[] = [];
   readonly #stamp = emptyStamp();
-  readonly #place = emptyPlace();
+  readonly #position = emptyPosition();
   #frame: Buffer = NO_BYTES;
   /** Where the first message begins. */
   #start = 0;
@@ -267,7 +271,7 @@ export class RoutedFrameReader {
     message.setReply(frame, replyStart, replyEnd);
     message.setBody(frame, headersStart, payloadStart, end);
     message.isFromClient = this.groupCount > 0 && this.#hasClientKey();
-    this.place = this.groupCount > 0 ? this.#readPlace() : undefined;
+    this.position = this.groupCount > 0 ? this.#readPosition() : undefined;
     return true;
   }
 
@@ -307,23 +311,23 @@ export class RoutedFrameReader {
     return false;
   }
 
-  #readPlace(): SeriesPlace | undefined {
+  #readPosition(): SeriesPosition | undefined {
     const frame = this.#frame;
     const start = this.groupStarts[0]!;
     const blank = this.groupEnds[0]! - 1;
-    if (frame[start] !== PLACE_MARK || frame[blank] !== BLANK) return undefined;
-    const place = this.#place;
+    if (frame[start] !== POSITION_PREFIX || frame[blank] !== BLANK) return undefined;
+    const position = this.#position;
     const fields = this.#fields;
     const next = fields.at;
     fields.at = start + 1;
-    place.series = fields.f64();
-    place.timeUs = fields.f64();
-    place.consumerSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
-    place.seq = fields.varint(MAX_STAMP_NUMBER_BYTES);
-    place.afterSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    position.series = fields.f64();
+    position.timeUs = fields.f64();
+    position.consumerSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    position.seq = fields.varint(MAX_STAMP_NUMBER_BYTES);
+    position.afterSeq = fields.varint(MAX_STAMP_NUMBER_BYTES);
     const isWhole = fields.at === blank;
     fields.at = next;
-    return isWhole ? place : undefined;
+    return isWhole ? position : undefined;
   }
 
   #readGroupLengths(count: number): void {

@@ -4,7 +4,7 @@
  * deliver its messages in the same order, except for those that have left the stream meanwhile.
  */
 
-export interface SeriesPlace {
+export interface SeriesPosition {
   /** Identifies the series. */
   series: number;
   consumerSeq: number;
@@ -15,6 +15,6 @@ export interface SeriesPlace {
   afterSeq: number;
 }
 
-export function emptyPlace(): SeriesPlace {
+export function emptyPosition(): SeriesPosition {
   return { series: 0, consumerSeq: 0, seq: 0, timeUs: 0, afterSeq: 0 };
 }
