@@ -52,7 +52,7 @@ class Follower {
   });
 
   read(name: string, bytes = 0): void {
-    this.#confirmations.add(GROUP, { bytes, settle: (outcome) => this.outcomes.push(`${name} ${outcome}`) });
+    this.#confirmations.add(GROUP, 'ask', { bytes, settle: (outcome) => this.outcomes.push(`${name} ${outcome}`) });
   }
 
   answer(question: number, index: number): Promise<void> {

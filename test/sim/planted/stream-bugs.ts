@@ -165,9 +165,7 @@ export const STREAM_BUGS = {
     what: 'a follower answers a linearizable get without asking the leader',
     changes: [
       faulty(ReadConfirmations, {
-        add(_group, read) {
-          read.settle('confirmed');
-        },
+        freshness: () => 'now',
       }),
     ],
     symptom: /read revision/,
