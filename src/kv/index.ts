@@ -30,11 +30,6 @@ export { isDeletion, isKey, keyOfSubject, streamOfBucket, subjectOfKey } from '.
 export { directGet, type DirectGetRequest, maxBatchBytes } from './direct-get.ts';
 export { statusReply } from './direct-reply.ts';
 export { lookUpFew, lookUpMessage, type MessageSelector } from './message-lookup.ts';
-export {
-  ReadConfirmations,
-  type ReadConfirmationsOptions,
-  type ReadOutcome,
-  type WaitingRead,
-} from './read-confirmations.ts';
+export { ReadConfirmations, type ReadOutcome, type WaitingRead } from './read-confirmations.ts';
 export { SeenIndexes } from './seen-indexes.ts';
 export { endOfName, isDirectGet, isSimple, nameOf, SimpleAnswer } from './simple-gets.ts';

@@ -43,7 +43,7 @@ export class SeenIndexes {
     if (this.#indexes.has(group)) this.#doubts.set(group, { notedSince: 0 as LogIndex, isAsking: false });
   }
 
-  /** If the index is in doubt, compares it with the leader's. `ask`: see `ReadConfirmationsOptions.askReadIndex`. */
+  /** If the index is in doubt, compares it with the leader's. `ask` resolves with that, or with undefined. */
   verify(group: GroupId, ask: (group: GroupId) => Promise<LogIndex | undefined>): void {
     const doubt = this.#doubts.get(group);
     if (doubt === undefined || doubt.isAsking) return;

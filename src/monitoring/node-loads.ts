@@ -104,8 +104,15 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       return role && ROLES[role];
     },
     apiCalls: (account) => running()?.service.requests.api.totals(account) ?? { total: 0, errors: 0, inflight: 0 },
-    linearizableGets: () =>
-      running()?.service.requests.backend.replicas.confirmations.counts ?? { confirmed: 0, refused: 0, questions: 0 },
+    linearizableGets() {
+      const replicas = running()?.service.requests.backend.replicas;
+      return {
+        confirmed: 0,
+        refused: 0,
+        ...replicas?.confirmations.counts,
+        questions: replicas?.readIndex.questions ?? 0,
+      };
+    },
     *streams() {
       const node = running();
       if (node === undefined) return;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
 import type { GroupId } from '../../src/raft/index.ts';
 import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
-import { connectReadIndex } from '../../src/jetstream/requests/read-index.ts';
+import { ReadIndex } from '../../src/jetstream/requests/read-index.ts';
 import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/kv/read-confirmations.ts';
 import { ConditionWaits } from '../../src/base/concurrency/condition-waits.ts';
@@ -29,7 +29,9 @@ class Follower {
   };
   readonly #findReplica = (): StreamInstance | undefined =>
     this.hasReplica ? (this.#replica as StreamInstance) : undefined;
-  readonly #way: Parameters<typeof connectReadIndex>[0] = {
+  readonly readIndex = new ReadIndex({
+    runtime: this.#runtime,
+    replica: this.#findReplica,
     cluster: {
       calls: {
         serve: () => undefined,
@@ -44,9 +46,9 @@ class Follower {
       },
       this.#runtime,
     ),
-  };
+  });
   readonly #confirmations = new ReadConfirmations({
-    askReadIndex: connectReadIndex(this.#way, this.#findReplica),
+    askLeader: this.readIndex.askForReplica,
     runtime: this.#runtime,
     replica: this.#findReplica,
   });
@@ -130,4 +132,15 @@ test('a replica that leaves the node while a read waits does not answer it', asy
   follower.hasReplica = false;
   await follower.apply(5);
   assert.deepEqual(follower.outcomes, ['a noReplica']);
+});
+
+test("the callers of one turn share a question for the leader's index, and a later one gets its own", async () => {
+  const follower = new Follower();
+  const early = Promise.all([follower.readIndex.ask(GROUP), follower.readIndex.ask(GROUP)]);
+  await follower.time.run(1);
+  const late = follower.readIndex.ask(GROUP);
+  await follower.time.run(1);
+  await follower.answer(0, 5);
+  await follower.answer(1, 6);
+  assert.deepEqual([await early, await late, follower.questions.length], [[5, 5], 6, 2]);
 });
