@@ -5,8 +5,13 @@
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Publisher } from '../router/index.ts';
 
+/** While the share is low, a connection may have this many started requests. Once it is used up, only one. */
+const MAX_STARTED = 64;
+
 interface Holding {
   bytes: number;
+  /** See `SenderQuota.start`. */
+  started: number;
   /** Undefined while the connection is read. */
   paused: Publisher | undefined;
   resumeAtBytes: number;
@@ -16,6 +21,7 @@ export class SenderQuota {
   readonly #share: MemoryShare;
   /** By connection: a request through an import has a publisher of its own. */
   #holdings = new Map<number, Holding>();
+  #started = 0;
 
   constructor(share: MemoryShare) {
     this.#share = share;
@@ -30,7 +36,7 @@ export class SenderQuota {
     const share = this.#share;
     let holding = this.#holdings.get(publisher.connectionId);
     if (holding === undefined) {
-      holding = { bytes: 0, paused: undefined, resumeAtBytes: 0 };
+      holding = { bytes: 0, started: 0, paused: undefined, resumeAtBytes: 0 };
       this.#holdings.set(publisher.connectionId, holding);
     }
     holding.bytes += bytes;
@@ -53,6 +59,27 @@ export class SenderQuota {
     if (paused === undefined || holding.bytes > (this.#share.isUsedUp ? 0 : holding.resumeAtBytes)) return;
     holding.paused = undefined;
     paused.resume();
+  }
+
+  /** Charges a request that is being handled, which takes far more memory than a get that only waits. */
+  start(publisher: Publisher, bytes: number): void {
+    this.charge(publisher, bytes);
+    this.#holdings.get(publisher.connectionId)!.started++;
+    this.#started++;
+  }
+
+  finish(publisher: Publisher, bytes: number): void {
+    this.#holdings.get(publisher.connectionId)!.started--;
+    this.#started--;
+    this.release(publisher, bytes);
+  }
+
+  /** Whether a get that has waited may start now. One connection's gets must not keep out another's. */
+  mayStart({ connectionId }: Publisher): boolean {
+    const { isLow, isUsedUp, isOverdrawn } = this.#share;
+    // Waiting gets alone may have overdrawn the share.
+    if (isOverdrawn && this.#started > 0) return false;
+    return !isLow || (this.#holdings.get(connectionId)?.started ?? 0) < (isUsedUp ? 1 : MAX_STARTED);
   }
 
   /** An empty map is renewed, for the reason given at `renewedIfEmpty`. */

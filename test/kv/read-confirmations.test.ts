@@ -1,4 +1,4 @@
-/** Tests which reads share a question to the leader, and how long and how many of them wait. */
+/** Tests which reads share a question to the leader, and how long they wait. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -6,7 +6,7 @@ import type { GroupId } from '../../src/raft/index.ts';
 import { LeaderRoute } from '../../src/jetstream/leader-route.ts';
 import { ReadIndex } from '../../src/jetstream/requests/read-index.ts';
 import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
-import { MAX_WAITING_BYTES, ReadConfirmations } from '../../src/kv/read-confirmations.ts';
+import { ReadConfirmations } from '../../src/kv/read-confirmations.ts';
 import { ConditionWaits } from '../../src/base/concurrency/condition-waits.ts';
 import type { StreamInstance } from '../../src/stream/index.ts';
 import { Random } from '../sim/random.ts';
@@ -53,8 +53,8 @@ class Follower {
     replica: this.#findReplica,
   });
 
-  read(name: string, bytes = 0): void {
-    this.#confirmations.add(GROUP, 'ask', { bytes, settle: (outcome) => this.outcomes.push(`${name} ${outcome}`) });
+  read(name: string): void {
+    this.#confirmations.add(GROUP, 'ask', { settle: (outcome) => this.outcomes.push(`${name} ${outcome}`) });
   }
 
   answer(question: number, index: number): Promise<void> {
@@ -113,16 +113,6 @@ test('without a leader each read is refused after its own time, and a new leader
   await follower.time.runUntil(() => follower.questions.length > 0, LEADER_WAIT_MS);
   await follower.answer(0, 0);
   assert.deepEqual(follower.outcomes, ['old refused', 'young confirmed']);
-});
-
-test('a read beyond the limit of memory is refused at once, and answered reads free their room', async () => {
-  const follower = new Follower();
-  for (const name of ['a', 'b']) follower.read(name, MAX_WAITING_BYTES / 2);
-  assert.deepEqual(follower.outcomes, ['b refused']);
-  await follower.answer(0, 0);
-  follower.read('c', MAX_WAITING_BYTES / 2);
-  await follower.answer(1, 0);
-  assert.deepEqual(follower.outcomes, ['b refused', 'a confirmed', 'c confirmed']);
 });
 
 test('a replica that leaves the node while a read waits does not answer it', async () => {
