@@ -97,3 +97,18 @@ test('a page of large configurations ends early, and reports its length as the l
   const sizes = [1000, MIB / 8, 2 * MIB].map(listed).map(({ page, limit }) => `${page.length} of ${limit}`);
   assert.deepEqual(sizes, ['200 of 256', '8 of 8', '1 of 1']);
 });
+
+test('as the share fills, a sender may start fewer of its waiting gets, but one can always start', () => {
+  const quota = new SenderQuota(new MemoryBudget(256 * MIB).shares.publishes);
+  const [flood, modest] = [sender(1), sender(2)];
+  const mayStart = (): boolean[] => [quota.mayStart(flood), quota.mayStart(modest)];
+  quota.charge(flood, 9 * MIB);
+  quota.start(flood, 1000);
+  assert.deepEqual(mayStart(), [true, true]);
+  quota.charge(flood, 8 * MIB);
+  assert.deepEqual(mayStart(), [false, true]);
+  quota.charge(flood, 8 * MIB);
+  assert.deepEqual(mayStart(), [false, false]);
+  quota.finish(flood, 1000);
+  assert.deepEqual(mayStart(), [true, true]);
+});
