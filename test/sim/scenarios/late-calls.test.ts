@@ -23,12 +23,12 @@ for (const call of ['PURGE', 'DELETE']) {
       const publisher = stage.client('publisher', { node: leader, stays: true });
       await Promise.all([caller.connected(), publisher.connected(), world.sleep(500)]);
 
-      const mend = cause === 'a link' ? world.network.cut(own.host, leader.host) : undefined;
-      if (mend === undefined) own.freeze(HELD_UP_MS);
+      const holding = cause === 'a link' ? holdCall(own, `STREAM.${call}`) : undefined;
+      if (holding === undefined) own.freeze(HELD_UP_MS);
       void api(caller, `STREAM.${call}.S`);
       await world.sleep(HELD_UP_MS - 500);
       assert.match((await publisher.request('S', 'later'))!.payload, /"seq":1/);
-      mend?.();
+      (await holding)?.();
       await world.sleep(HELD_UP_MS);
       assert.deepEqual(await storedPayloads(publisher, 'S'), ['later']);
     });
