@@ -6,7 +6,7 @@ import { StreamLink } from '../../src/mqtt/store/stream-link.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
 import { api, streamInfo } from '../sim/clients/jetstream.ts';
 import { faulty, sound, withFaulty } from '../sim/faulty.ts';
-import { scenario } from '../sim/scenario.ts';
+import { createStream, scenario } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
 import { connect, knock, LASTING, listen, Probe, QUIET_MS, textOf } from './probe.ts';
@@ -269,6 +269,36 @@ scenario('the last retained value of QoS 0 outlasts the death of another node', 
   await sensor.subscribe({ value: 0, changed: 0 });
   assert.deepEqual((await sensor.messages()).sort(), ['changed=newer q0 retain', 'value=new q0 retain']);
 });
+
+scenario(
+  'a will or a message of QoS 0 removes the retained value that it replaces, also in a full store, but only once',
+  { nodes: 1, mqtt: '', jetstream: SMALL_STORE },
+  async (stage) => {
+    const retained = async (): Promise<string[]> => {
+      await stage.world.sleep(10_000);
+      const reader = await connect(stage, 'reader');
+      await reader.subscribe({ 'state/+': 0 });
+      return (await reader.messages()).map((text) => text.slice(0, 16)).sort();
+    };
+    const large = Buffer.alloc(8 * KIB, 'x');
+    const lamp = await connect(stage, 'lamp', { will: willOf('lamp') });
+    const pump = await connect(stage, 'pump', { will: { ...willOf('pump'), payload: large } });
+    const sensor = await connect(stage, 'sensor', { version: 5 });
+    for (const name of ['lamp', 'pump', 'door', 'gate'])
+      await sensor.publish(`state/${name}`, 'on'.padEnd(KIB / 2), { qos: 1, retain: true });
+    await createStream(stage, 'FILL');
+    for (const bytes of [100 * KIB, 2 * KIB, 1])
+      while ((await sensor.publish('FILL', Buffer.alloc(bytes), { qos: 1 })) === 0);
+    assert.equal(await sensor.publish('state/gate', large, { qos: 1, retain: true }), 0x97);
+    lamp.wire.close();
+    await stage.world.sleep(1000);
+    pump.wire.close();
+    sensor.send('state/door', large, { retain: true });
+    assert.deepEqual(await retained(), ['state/gate=on   ', 'state/lamp=off q']);
+    sensor.send('state/pump', 'back', { retain: true });
+    assert.ok((await retained()).includes('state/pump=back '), 'the postponed will removes nothing');
+  },
+);
 
 // ---- many filters -------------------------------------------------------------------------------------------------
 

@@ -128,7 +128,8 @@ export class Releases {
   ): Promise<StoreError | undefined> {
     const { dispatch } = this.#parts;
     const { publishes } = this.#context.memoryBudget.shares;
-    const retaining = dispatch.retainOnce(message, author, repeatable.messageId);
+    // The former value is still the latest that subscribers know, so it stays while this one finds no room.
+    const retaining = dispatch.retainOnce(message, author, { messageId: repeatable.messageId, isUnrefusable: false });
     order.last = Promise.all([order.last, retaining]).then((failures) => failures.find((one) => one && mayPass(one)));
     publishes.charge(message.payload.length);
     const postponed = await order.last;

@@ -68,6 +68,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     "this.#config(key, mutant(ID, false, filters.length > 1000) ? ['>'] : storedSubjects(filters)",
   ],
   [
+    'a retained value stays although a full store has refused its successor',
+    'mqtt/store/retained.ts',
+    'by.isUnrefusable &&',
+    'mutant(ID, by.isUnrefusable, false) &&',
+  ],
+  [
     'a memory replica drops the entries of a new leader',
     'raft/group/repair/memory-loss.ts',
     'begins = group.hasNothing',
