@@ -16,7 +16,10 @@ const OUTSIDE = /^(conformance|launcher|auth|tool)\/.*\.test\.ts$/;
 const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
 /** Tests that expect what the changelog names as changed: each one's file, and the beginning of its title. */
-const OUTDATED: readonly (readonly [file: string, title: string])[] = [];
+const OUTDATED: readonly (readonly [file: string, title: string])[] = [
+  // A client gets an error while the callout service is away.
+  ['auth/undecided.long', 'while the callout service is away'],
+];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
 
