@@ -69,17 +69,20 @@ export class TrueAges {
   }
 }
 
-const proposed = sound(StreamClock, 'proposed');
-StreamClock.prototype.proposed = function (timeUs) {
-  const state = privateOf(this, '#state') as () => ReplicatedState;
-  checkers.get(this.node.real)?.stamped(state().config.name, timeUs);
-  proposed.call(this, timeUs);
-};
+// The routing tester runs its worlds from the sources, which have no probes.
+if (!import.meta.filename.endsWith('.ts')) {
+  const proposed = sound(StreamClock, 'proposed');
+  StreamClock.prototype.proposed = function (timeUs) {
+    const state = privateOf(this, '#state') as () => ReplicatedState;
+    checkers.get(this.node.real)?.stamped(state().config.name, timeUs);
+    proposed.call(this, timeUs);
+  };
 
-const find = sound(ExpiredMessageFinder, 'find');
-ExpiredMessageFinder.prototype.find = function (guard) {
-  const found = find.call(this, guard);
-  const { node } = privateOf(this, '#clock') as StreamClock;
-  checkers.get(node.real)?.expired(privateOf(this, '#state') as ReplicatedState, found);
-  return found;
-};
+  const find = sound(ExpiredMessageFinder, 'find');
+  ExpiredMessageFinder.prototype.find = function (guard) {
+    const found = find.call(this, guard);
+    const { node } = privateOf(this, '#clock') as StreamClock;
+    checkers.get(node.real)?.expired(privateOf(this, '#state') as ReplicatedState, found);
+    return found;
+  };
+}
