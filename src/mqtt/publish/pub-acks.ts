@@ -7,6 +7,7 @@ export class PubAcks implements Awaiting {
   failure: StoreError | undefined;
   /** The answer of `$MQTT_msgs` to a message with an id. */
   outcome: 'stored' | 'duplicate' | StoreError | undefined;
+  hasLeft = false;
   #open = 1;
   readonly #settled: (pubAcks: PubAcks) => void;
 

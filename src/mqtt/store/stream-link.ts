@@ -49,6 +49,8 @@ export interface Stored {
 
 /** Takes the outcome of a request. It is called in a later turn, and may publish. */
 export interface Awaiting {
+  /** With `keepsOrder`: is set if the request has left at once, so that a later one would not share its fate. */
+  hasLeft?: boolean;
   answered(outcome: object | StoreError): void;
 }
 
@@ -275,6 +277,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher, request.keepsOrder);
     else pending.wasTaken = this.#context.router.path.publish(this.#source, message);
     pending.stream = request.keepsOrder === true ? stream : undefined;
+    if (pending.stream?.isCollecting === false) pending.awaiting.hasLeft = true;
     pending.submission = pending.stream?.latestSubmission ?? 0;
     if (stream === undefined && !isCall && !(pending.wasTaken && this.#isRemote)) this.onUnheard?.();
     return stream !== undefined;

@@ -74,6 +74,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, by.isUnrefusable, false) &&',
   ],
   [
+    "a device's batch spans two submissions, of which a failing leader may lose only the first",
+    'mqtt/client/intake.ts',
+    'pubAcks.hasLeft',
+    'mutant(ID, pubAcks.hasLeft, false)',
+  ],
+  [
     'a memory replica drops the entries of a new leader',
     'raft/group/repair/memory-loss.ts',
     'begins = group.hasNothing',
