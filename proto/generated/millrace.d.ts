@@ -43,6 +43,7 @@ export namespace millrace {
         serverId: string;
         stopping: boolean;
         hasStoppedReplica: boolean;
+        holdsLevel: boolean;
         tellsTime: boolean;
         proof: string;
         static encode(message: millrace.Description.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
@@ -72,6 +73,7 @@ export namespace millrace {
             serverId?: (string|null);
             stopping?: (boolean|null);
             hasStoppedReplica?: (boolean|null);
+            holdsLevel?: (boolean|null);
             tellsTime?: (boolean|null);
             proof?: (string|null);
             $unknowns?: Uint8Array[];

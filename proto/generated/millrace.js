@@ -104,6 +104,7 @@ export const millrace = $root.millrace = (() => {
         Description.prototype.serverId = "";
         Description.prototype.stopping = false;
         Description.prototype.hasStoppedReplica = false;
+        Description.prototype.holdsLevel = false;
         Description.prototype.tellsTime = false;
         Description.prototype.proof = "";
         // OneOf field names bound to virtual getters and setters
@@ -183,6 +184,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 21, wireType 0 =*/168).bool(message.stopping);
             if (message.hasStoppedReplica != null && $Object.hasOwnProperty.call(message, "hasStoppedReplica") && message.hasStoppedReplica !== false)
                 writer.uint32(/* id 22, wireType 0 =*/176).bool(message.hasStoppedReplica);
+            if (message.holdsLevel != null && $Object.hasOwnProperty.call(message, "holdsLevel") && message.holdsLevel !== false)
+                writer.uint32(/* id 23, wireType 0 =*/184).bool(message.holdsLevel);
             if (message.tellsTime != null && $Object.hasOwnProperty.call(message, "tellsTime") && message.tellsTime !== false)
                 writer.uint32(/* id 30, wireType 0 =*/240).bool(message.tellsTime);
             if (message.proof != null && $Object.hasOwnProperty.call(message, "proof") && message.proof !== "")
@@ -403,6 +406,15 @@ export const millrace = $root.millrace = (() => {
                             message.hasStoppedReplica = value;
                         else
                             delete message.hasStoppedReplica;
+                        continue;
+                    }
+                case 23: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.holdsLevel = value;
+                        else
+                            delete message.holdsLevel;
                         continue;
                     }
                 case 30: {

@@ -74,5 +74,6 @@ export async function createCluster(options: ClusterNodeOptions): Promise<Cluste
   const code = await loadClusteredCode();
   return new code.ClusteredNode(options, options.peers);
 }
+export type { LevelStatus } from './types.ts';
 export { FIRST_REVISION } from './types.ts';
 export { labelOf } from './catalogue/stream-label.ts';

@@ -3,13 +3,15 @@
  * neither gRPC nor protobuf.
  */
 import type { NodeId } from '../base/brand.ts';
+import { reportIfBug } from '../base/caught-bugs.ts';
 import { StorageError } from '../base/errors.ts';
 import { META_GROUP } from '../raft/index.ts';
 import type { GroupId, GroupStatus, RaftHost } from '../raft/index.ts';
 import { Calls } from './calls.ts';
+import { ClusterLevel } from './cluster-level.ts';
 import type { ClusterNodeOptions } from './options.ts';
 import { MetaMember } from './meta/meta-member.ts';
-import type { ClusterNode, Leaders, NodeInfo, WatchedCatalogue } from './types.ts';
+import type { ClusterNode, Leaders, LevelStatus, NodeInfo, ReloadedOptions, WatchedCatalogue } from './types.ts';
 
 export class StandaloneNode implements ClusterNode {
   readonly node: NodeId;
@@ -27,10 +29,12 @@ export class StandaloneNode implements ClusterNode {
   };
   readonly interest = undefined;
   readonly #options: ClusterNodeOptions;
+  readonly #level: ClusterLevel;
   readonly #leaders = new Map<GroupId, NodeId | undefined>();
   readonly #leaderListeners: ((group: GroupId, leader: NodeId | undefined) => void)[] = [];
   #clientUrls: readonly string[];
   #tags: readonly string[];
+  #holdsLevel: boolean;
   readonly #ready: PromiseWithResolvers<void> = Promise.withResolvers();
 
   constructor(options: ClusterNodeOptions) {
@@ -41,11 +45,13 @@ export class StandaloneNode implements ClusterNode {
     this.calls = new Calls(options.node, options.runtime);
     this.#clientUrls = options.clientUrls;
     this.#tags = options.tags ?? [];
+    this.#holdsLevel = options.holdsLevel === true;
     this.meta = new MetaMember(options.host, {
       runtime: options.runtime,
       clusterName: options.clusterName,
       members: () => [this.node],
       ignoresPlacement: true,
+      newestLevel: options.applyLevels.newest,
       describe: () => ({ online: true, jetstream: true, tags: this.#tags }),
       statusChanged: (status) => {
         this.groupStatusChanged(META_GROUP, status);
@@ -53,6 +59,21 @@ export class StandaloneNode implements ClusterNode {
       },
     });
     this.catalogue = this.meta.catalogue;
+    this.#level = new ClusterLevel({
+      levels: options.applyLevels,
+      meta: this.meta,
+      logger: options.logger,
+      members: () => [this.node],
+      nodes: () => this.nodes(),
+    });
+  }
+
+  get level(): number {
+    return this.#level.current;
+  }
+
+  levelStatus(): LevelStatus {
+    return this.#level.status();
   }
 
   get listenPort(): undefined {
@@ -67,7 +88,7 @@ export class StandaloneNode implements ClusterNode {
       throw new StorageError('STORAGE_IDENTITY', `the store is that of a node of a cluster: ${voters.join(', ')}`);
     }
     await this.#ready.promise;
-    await this.meta.writer.changeNode('admit', this.node);
+    await Promise.all([this.#level.raiseIfFree(), this.meta.writer.changeNode('admit', this.node)]);
   }
 
   peersReached(): Promise<void> {
@@ -75,12 +96,13 @@ export class StandaloneNode implements ClusterNode {
   }
 
   nodes(): readonly NodeInfo[] {
-    const { version, applyLevel = 0 } = this.#options;
+    const { version, applyLevels } = this.#options;
     const what = {
       clientUrls: this.#clientUrls,
       clusterUrl: '',
       version,
-      applyLevel,
+      applyLevel: applyLevels.newest,
+      holdsLevel: this.#holdsLevel,
       jetstream: true,
       tags: this.#tags,
     };
@@ -96,8 +118,11 @@ export class StandaloneNode implements ClusterNode {
     return undefined;
   }
 
-  reconfigure({ tags }: { readonly tags: readonly string[] }): void {
+  reconfigure({ tags, holdsLevel }: ReloadedOptions): void {
     this.#tags = tags;
+    this.#holdsLevel = holdsLevel;
+    // If the server is stopping, its next start raises the level.
+    this.#level.raiseIfFree().catch(reportIfBug);
   }
 
   /** On a single node, the stored catalogue is the committed one. */

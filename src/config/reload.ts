@@ -193,6 +193,7 @@ const ORDERED: readonly ReloadRule[] = [
   OF_SERVER.pidFile,
   OF_SERVER.portsFileDir,
   OF_SERVER.featureFlags,
+  live('hold_apply_level', ({ featureFlags }) => featureFlags.hold_apply_level === true),
   OF_SERVER.serverTags,
   OF_SERVER.tls,
   OF_SERVER.allowNonTls,

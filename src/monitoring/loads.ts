@@ -3,6 +3,7 @@
  * monitoring documents, the metrics and the console. They can be read often: each call is cheap, and the caller may
  * yield to other work between two streams.
  */
+import type { LevelStatus } from '../cluster/index.ts';
 import type { Termination } from '../console/shapes.ts';
 import type { ConsumerInspection, ConsumerProgress } from '../consumer/index.ts';
 import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
@@ -40,6 +41,8 @@ export interface LoadSources {
   apiCalls(account?: string): { readonly total: number; readonly errors: number; readonly inflight: number };
   /** Counts since the start: direct gets that waited for the leader's index, and the questions for it. */
   linearizableGets(): { readonly confirmed: number; readonly refused: number; readonly questions: number };
+  /** Undefined until the node has started, and on a single server without JetStream. */
+  applyLevel(): LevelStatus | undefined;
   /** This server's role in the meta group. */
   metaRole(): ReplicaRole | undefined;
   /** All streams of the cluster, by account and name. */

@@ -99,6 +99,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       if (parts.options().cluster === undefined || parts.options().jetStream === undefined) return undefined;
       return { name: metaLeader(running()?.cluster) };
     },
+    applyLevel: () => running()?.cluster.levelStatus(),
     metaRole: () => {
       const role = running()?.cluster.meta.status?.role;
       return role && ROLES[role];

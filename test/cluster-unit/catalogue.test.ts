@@ -23,6 +23,7 @@ class Meta {
   constructor(offline: readonly string[]) {
     const open = (host: RaftHost, at: number): Promise<void> => {
       this.members[at] = new MetaMember(host, {
+        newestLevel: 1,
         runtime: new SystemRuntime(),
         clusterName: 'east',
         members: () => NODES,

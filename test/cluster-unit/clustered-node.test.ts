@@ -437,7 +437,7 @@ test('a node finds another one by a route that it is given while it runs, and te
     const [own, other] = cluster.routes as [string, string];
     const first = await cluster.start(1, { routes: [own] });
     const second = await cluster.start(2, { routes: [other] });
-    first.cluster.reconfigure({ routes: [own, other], tags: ['az:1'] });
+    first.cluster.reconfigure({ routes: [own, other], tags: ['az:1'], holdsLevel: false });
     await cluster.until('both are connected', () => upNodes(first).length === 2 && upNodes(second).length === 2);
     await cluster.until('the tags are known', () => second.cluster.nodes()[0]!.tags.includes('az:1'));
   }));

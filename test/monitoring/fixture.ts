@@ -1,4 +1,5 @@
 /** A fake server for tests of monitoring: given facts, served by the real monitoring code over HTTP. */
+import type { NodeId } from '../../src/base/brand.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { emptyOverrides, loadOptions } from '../../src/config/index.ts';
@@ -289,6 +290,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     ],
     metaLeader: () => ({ name: 'n1' }),
     metaRole: () => 'leader',
+    applyLevel: () => ({ level: 9, newest: 10, holders: [{ node: 'n3' as NodeId, reason: 'down' }] }),
     apiCalls: (account = 'all') => ({ total: 0, errors: 0, inflight: 0, ...API_CALLS[account] }),
     linearizableGets: () => ({ confirmed: 5, refused: 1, questions: 2 }),
     *streams() {

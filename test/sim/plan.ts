@@ -113,7 +113,7 @@ export interface Plan extends ModelPlan {
   /** The constants that have their value of `SMALL_LIMITS`, each as its file and name. */
   readonly smallLimits?: readonly string[];
   readonly cipher?: WorldOptions['cipher'];
-  /** True: streams act as if a node of the previous release were upgraded in the middle of the storms. */
+  /** True: until the middle of the storms, the cluster is held at its level, and nodes may run the last release. */
   readonly hasOlderNode?: boolean;
   /** True: the plan is not widened, and no cause is checked. That shows what the checkers of symptoms find alone. */
   readonly isPlain?: boolean;

@@ -18,7 +18,7 @@ import { drawRarities, settingsFor } from './one-world.ts';
 import { FAULTS, type Plan, PLAN_KINDS, type PlanKind, planOf, WORKLOADS } from './plan.ts';
 import { withSmallLimits } from './probed.ts';
 import { Random } from './random.ts';
-import { holdLevelBack } from './rare/older-level.ts';
+import { playTrialPeriod } from './rare/trial-period.ts';
 import { RareEvents } from './rare/rare-events.ts';
 import { replayScenarios } from './replayed-scenarios.ts';
 import { isDiskFailure, type ServerNode } from './server-node.ts';
@@ -103,7 +103,7 @@ async function play(stage: Stage, plan: Plan, rare: RareEvents): Promise<void> {
   const { world, history } = stage;
   stage.inspector.attach(plan.checkpoints);
   if (!plan.isPlain) checkCauses(world, { seed: plan.seed, keepsCommits: true });
-  if (plan.hasOlderNode === true) holdLevelBack(stage, CALM_MS + plan.durationMs / 2);
+  if (plan.hasOlderNode === true) playTrialPeriod(stage, CALM_MS + plan.durationMs / 2);
   for (const node of world.nodes) {
     node.onLog = (event, { error, msg, term, stream }) => {
       const isElection = event === 'group.leader' && Number(term) > 1;

@@ -16,7 +16,9 @@ import { completeCatalogue, type StoredStreams } from './catalogue-completion.ts
 import { type CatalogueRecord, CatalogueState, type RecordResult, type UndroppedStream } from './catalogue-state.ts';
 import type { StreamAssignment } from '../types.ts';
 
-const FORMAT_VERSION = 1;
+/** Entries and checkpoints that name a level have the second version, so that 0.11.0, which knows no level, stops at them. */
+const FIRST_VERSION = 1;
+const VERSION_WITH_LEVEL = 2;
 /** First byte of a page's key. */
 const HEAD_PAGE = 1;
 const STREAM_PAGE = 2;
@@ -31,6 +33,7 @@ interface Head {
   readonly nodes: readonly NodeId[];
   readonly removed: readonly NodeId[];
   readonly deleted?: readonly string[];
+  readonly level?: number | undefined;
   readonly undropped?: readonly UndroppedStream[];
 }
 
@@ -55,7 +58,8 @@ export const NO_LISTENER: MetaListener = {
  * flight.
  */
 export function encodeRecords(records: readonly CatalogueRecord[]): Buffer {
-  const json = Buffer.from(JSON.stringify({ version: FORMAT_VERSION, records }));
+  const version = records.some(({ op }) => op === 'level') ? VERSION_WITH_LEVEL : FIRST_VERSION;
+  const json = Buffer.from(JSON.stringify({ version, records }));
   const record = allocateRecord(json.length);
   json.copy(record, RECORD_HEADER_BYTES);
   return record;
@@ -69,7 +73,7 @@ function decodeRecords(body: Buffer): readonly CatalogueRecord[] {
 
 /** Stops a node whose version is too old to understand its cluster's decisions. */
 function checkVersion(version: number): void {
-  if (version > FORMAT_VERSION) throw new StorageError('STORAGE_OPEN', `catalogue of version ${version}`);
+  if (version > VERSION_WITH_LEVEL) throw new StorageError('STORAGE_OPEN', `catalogue of version ${version}`);
 }
 
 export class CatalogueMachine implements StateMachine {
@@ -80,6 +84,7 @@ export class CatalogueMachine implements StateMachine {
   #state: CatalogueState;
   #lastEntry = 0 as LogIndex;
   readonly #listener: MetaListener;
+  readonly #newestLevel: number;
   #digest = 0;
   /** Groups whose stream changed since the last durable checkpoint. */
   #changed = new Set<GroupId>();
@@ -95,7 +100,9 @@ export class CatalogueMachine implements StateMachine {
   /** Groups with lower ids are stored on some node, whether or not the log knows them. */
   reservedBelow = 0 as GroupId;
 
-  constructor(state: CatalogueState, listener: MetaListener) {
+  /** The machine stops at an apply level above `newestLevel`. */
+  constructor(state: CatalogueState, listener: MetaListener, newestLevel = Infinity) {
+    this.#newestLevel = newestLevel;
     this.#shown = state;
     this.#state = state;
     this.#listener = listener;
@@ -109,11 +116,19 @@ export class CatalogueMachine implements StateMachine {
   apply(entries: readonly Entry[]): undefined {
     for (const entry of entries) {
       this.#digest = crc32c(entry.body, this.#digest);
-      const results = decodeRecords(entry.body).map((record) => this.#state.apply(record));
+      const records = decodeRecords(entry.body);
+      for (const record of records) if (record.op === 'level') this.#checkLevel(record.level);
+      const results = records.map((record) => this.#state.apply(record));
       this.#lastEntry = entry.index;
       this.#showIfAhead();
       this.#listener.applied(entry, results);
     }
+  }
+
+  #checkLevel(level: number): void {
+    if (level <= this.#newestLevel) return;
+    const advice = 'start the newer version again, or restore a backup into an empty store';
+    throw new StorageError('STORAGE_OPEN', `the store has apply level ${level}, which this version lacks: ${advice}`);
   }
 
   #showIfAhead(): void {
@@ -168,7 +183,8 @@ export class CatalogueMachine implements StateMachine {
     this.#changed = new Set();
     this.#written = 0;
     this.#frozenHead = {
-      version: FORMAT_VERSION,
+      version: this.#state.level > 0 ? VERSION_WITH_LEVEL : FIRST_VERSION,
+      level: this.#state.level || undefined,
       nextGroup: this.#state.nextGroup,
       digest: this.#digest,
       lastEntry: this.#lastEntry,
@@ -214,6 +230,7 @@ export class CatalogueMachine implements StateMachine {
       if (key[0] === HEAD_PAGE) {
         head = JSON.parse(page.toString()) as Head;
         checkVersion(head.version);
+        this.#checkLevel(head.level ?? 0);
       } else {
         const assignment = JSON.parse(page.toString()) as StreamAssignment;
         assignments.set(assignment.group, assignment);
@@ -239,8 +256,9 @@ export class CatalogueMachine implements StateMachine {
       if (key[0] === STREAM_PAGE) {
         state.apply({ op: 'create', assignment: JSON.parse(page.toString()) as StreamAssignment });
       } else {
-        const { nextGroup, lastEntry } = JSON.parse(page.toString()) as Head;
+        const { nextGroup, lastEntry, level = 0 } = JSON.parse(page.toString()) as Head;
         state.apply({ op: 'reserve', nextGroup });
+        state.apply({ op: 'level', level });
         covered = lastEntry;
       }
     }

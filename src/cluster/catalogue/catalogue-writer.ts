@@ -134,8 +134,17 @@ export class CatalogueWriter implements MetaListener {
   /** Admits or removes a node. Resolves with false if nothing changed. @throws {UnavailableError} */
   async changeNode(op: 'admit' | 'remove', node: NodeId): Promise<boolean> {
     this.#checkLeading();
-    if (this.#options.state.hasNode(node) === (op === 'admit')) return false;
-    const result = await this.#propose({ record: { op, node }, outcome: undefined }, undefined);
+    return this.#options.state.hasNode(node) !== (op === 'admit') && this.#changeCluster({ op, node });
+  }
+
+  /** Resolves with false if the cluster had this level already. @throws {UnavailableError} */
+  async raiseLevel(level: number): Promise<boolean> {
+    this.#checkLeading();
+    return this.#changeCluster({ op: 'level', level });
+  }
+
+  async #changeCluster(record: CatalogueRecord): Promise<boolean> {
+    const result = await this.#propose({ record, outcome: undefined }, undefined);
     return result.kind === 'node' && result.done;
   }
 

@@ -19,6 +19,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import type { GroupHandle } from '../../raft/index.ts';
+import type { ClusterLevel } from '../cluster-level.ts';
 import { META_CHANGE_RETRY_MS, META_CHANGE_TIMEOUT_MS } from '../time-limits.ts';
 import type { MetaGroup } from './formation-protocol.ts';
 import type { MetaMember } from './meta-member.ts';
@@ -26,6 +27,7 @@ import { nextVoters } from './meta-voters.ts';
 
 export interface MetaKeeperOptions {
   readonly meta: MetaMember;
+  readonly level: ClusterLevel;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly isUp: (node: NodeId) => boolean;
@@ -91,7 +93,7 @@ export class MetaKeeper {
     return done;
   }
 
-  /** Checks the membership. Call it when leadership, nodes or links have changed. */
+  /** Checks the membership and the level. Call it when leadership, nodes or links have changed. */
   review(): void {
     if (this.#reviewDue || this.#stopped) return;
     this.#reviewDue = true;
@@ -140,14 +142,14 @@ export class MetaKeeper {
   }
 
   async #review(): Promise<void> {
-    const { meta, isUp, zoneOf, logger } = this.#options;
+    const { meta, level, isUp, zoneOf, logger } = this.#options;
     if (this.#stopped || meta.status?.role !== 'leader' || !meta.status.ready) return;
     const handle = meta.leading();
-    // The first voters never asked to be admitted: they are admitted now, all in one entry.
+    // The first voters never asked to be admitted: they are admitted now, in one entry with a new cluster's level.
     const unknown = handle.status.voters.filter(
       (node) => !meta.catalogue.hasNode(node) && !meta.catalogue.wasRemoved(node),
     );
-    await Promise.all(unknown.map((node) => meta.writer.changeNode('admit', node)));
+    await Promise.all([level.raiseIfFree(), ...unknown.map((node) => meta.writer.changeNode('admit', node))]);
     if (await this.#putOutRemoved(handle)) return;
     const { voters, learners } = handle.status;
     const candidates = learners.filter((node) => isUp(node) && meta.catalogue.hasNode(node));

@@ -20,16 +20,23 @@ interface Members {
   readonly learners: readonly NodeId[];
 }
 
+interface MetaMemberOptions extends Omit<CatalogueWriterOptions, 'state'> {
+  /** The newest apply level that this version knows. */
+  readonly newestLevel: number;
+}
+
 export class MetaMember {
   readonly catalogue = new CatalogueState();
   readonly writer: CatalogueWriter;
   /** The groups that a version before 0.4 has written last, until they are current (former/inherited-replicas.ts). */
   readonly inherited = new Set<GroupId>();
   readonly #host: RaftHost;
+  readonly #newestLevel: number;
   #handle: GroupHandle | undefined;
   #machine: CatalogueMachine | undefined;
 
-  constructor(host: RaftHost, options: Omit<CatalogueWriterOptions, 'state'>) {
+  constructor(host: RaftHost, options: MetaMemberOptions) {
+    this.#newestLevel = options.newestLevel;
     this.#host = host;
     this.writer = new CatalogueWriter({ ...options, state: this.catalogue });
   }
@@ -133,7 +140,7 @@ export class MetaMember {
       bootstrap: { ...membership, ...(firstLeader === undefined ? {} : { firstLeader }) },
       machine: (group) => {
         this.writer.attach(group);
-        this.#machine = new CatalogueMachine(this.catalogue, this.writer);
+        this.#machine = new CatalogueMachine(this.catalogue, this.writer, this.#newestLevel);
         return this.#machine;
       },
     });

@@ -46,6 +46,7 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
   const nowUs = sources.nowUs();
   const uptimeUs = nowUs - identity.startedUs;
   const cores = availableParallelism();
+  const applyLevel = sources.applyLevel();
   return {
     server_id: identity.serverId,
     server_name: identity.serverName,
@@ -80,6 +81,7 @@ export function varz(sources: MonitoringSources, cpu: CpuMeter, requestCounts: R
     ...unlessEmpty('tags', options.serverTags),
     ...(Object.keys(options.serverMetadata).length > 0 ? { metadata: options.serverMetadata } : {}),
     feature_flags: options.featureFlags,
+    ...(applyLevel && { apply_level: applyLevel }),
     ...operatorFields(options.security),
     ...unlessEmpty('system_account', options.security.systemAccount),
     ...unlessEmpty('pinned_account_fails', sources.traffic().unpinnedLogins),

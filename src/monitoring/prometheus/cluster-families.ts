@@ -13,7 +13,21 @@ export const CLUSTER_FAMILIES: readonly Family[] = [
       ({ dropped }) => dropped.frames,
     ],
   }),
+  ...perRow(
+    ['node', 'reason'],
+    ({ sources }) => (sources.applyLevel()?.holders ?? []).map((holder) => [{ ...holder }, holder]),
+    {
+      millrace_apply_level_held: [
+        '1 for each node that keeps the cluster below the newest apply level: it is `older`, has the `setting`, or is `down`.',
+        () => 1,
+      ],
+    },
+  ),
   ...perServer({
+    millrace_apply_level: [
+      'The apply level of the cluster, or of this single server.',
+      ({ sources }) => sources.applyLevel()?.level,
+    ],
     millrace_routes: ['Nodes to which this server is connected.', ({ sources }) => sources.routes().length],
     millrace_meta_leader: [
       '1 if this server leads the meta group.',

@@ -3,7 +3,7 @@
  * index come from a `Machine`, so that the simulator can run whole servers and repeat a run from its seed.
  */
 import { type Runtime, SystemRuntime } from '../../base/runtime.ts';
-import { type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
+import { type createCluster, type PeerNetwork, systemNetwork } from '../../cluster/index.ts';
 import type { createRaftHost } from '../../raft/index.ts';
 import { type StoreDevices, systemDevices } from '../../storage/index.ts';
 import {
@@ -22,6 +22,7 @@ import type { LeafNetwork } from '../../leafnode/index.ts';
 /** The functions that create a node's replicated parts. The simulator wraps them, so that its checkers can look inside. */
 export interface Factories extends StreamFactories {
   readonly createRaftHost: typeof createRaftHost;
+  readonly createCluster?: typeof createCluster;
 }
 
 export interface Machine {

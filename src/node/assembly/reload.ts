@@ -79,7 +79,8 @@ function apply(parts: ReloadedParts, options: ServerOptions): void {
   frontEnd.setLimits(connectionLimits(options));
   state.options = options;
   if (options.portsFileDir !== before.portsFileDir) parts.portsDirectoryChanged();
-  parts.node?.cluster.reconfigure({ routes: routesOf(options), tags: options.serverTags });
+  const holdsLevel = options.featureFlags.hold_apply_level === true;
+  parts.node?.cluster.reconfigure({ routes: routesOf(options), tags: options.serverTags, holdsLevel });
   if (parts.budget !== undefined && options.jetStream !== undefined) raise(parts.budget, options.jetStream);
   reloadLogins(parts, before);
   parts.advertise();

@@ -17,6 +17,17 @@ interface Check {
   readonly warning?: string;
 }
 
+interface ApplyLevel {
+  readonly level: number;
+  readonly newest: number;
+  readonly holders: readonly { readonly node: string; readonly reason: keyof typeof HOLDS }[];
+}
+
+/** Only Millrace reports the level. */
+type AccountInfo = JetStreamAccountStats & { readonly apply_level?: ApplyLevel };
+
+const HOLDS = { older: 'runs an older version', setting: 'has hold_apply_level', down: 'is down' };
+
 const CHECK_COLUMNS: readonly Column<Check>[] = [
   { title: 'Check', cell: ({ what }) => what },
   { title: '', cell: ({ ok, warning }) => (!ok ? 'FAILED' : warning === undefined ? 'ok' : 'warning') },
@@ -34,7 +45,8 @@ type Limits = Input<typeof LIMITS>;
 
 export const CHECK = command({
   summary: 'Check that the server answers, and that all streams have a leader and current replicas',
-  details: 'The exit code is 1 if a check fails. In a cluster, a stream with one replica gets a warning.',
+  details:
+    'The exit code is 1 if a check fails. An unfinished upgrade gets a warning, and so does a stream with one replica in a cluster.',
   parameters: LIMITS,
   examples: ['server check', 'server check --stream ORDERS --max-pending 10000', 'server check --json'],
   run: async (limits, context) => {
@@ -53,12 +65,13 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
   const checks: Check[] = [{ what: `server ${connection.info!.server_name}`, ok: true, detail: answer }];
   try {
     const api = await context.api();
-    const { streams, storage } = await api.request<JetStreamAccountStats>('INFO');
+    const { streams, storage, apply_level: level } = await api.request<AccountInfo>('INFO', { with_apply_level: true });
     checks.push({
       what: 'JetStream',
       ok: true,
       detail: `${formatCountOf(streams, 'stream')}, ${formatBytes(storage)}`,
     });
+    if (level !== undefined) checks.push(checkLevel(level));
     const { found, silent } = await streamsOf(api, limits);
     checks.push(...silent.map((name) => unanswered(`stream ${name}`)));
     for (const stream of found) {
@@ -69,6 +82,12 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
     checks.push({ what: 'JetStream', ok: false, detail: describe(error) });
   }
   return checks;
+}
+
+function checkLevel({ level, newest, holders }: ApplyLevel): Check {
+  const causes = holders.map(({ node, reason }) => `${node} ${HOLDS[reason]}`);
+  const warning = `held below ${newest}, because ${causes.join(', ')}`;
+  return { what: 'apply level', ok: true, detail: `${level}`, ...(causes.length > 0 && { warning }) };
 }
 
 function unanswered(what: string): Check {

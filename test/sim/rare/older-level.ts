@@ -1,4 +1,4 @@
-/** Plays a rolling upgrade: the streams' leaders must keep to older rules until the last node knows the new ones. */
+/** Makes the streams' leaders write an older apply level for a while, as an earlier release did. */
 import { OLDEST_PEER_LEVEL } from '../../../src/stream/apply-level.ts';
 import type { Stage } from '../stage.ts';
 

@@ -1,25 +1,20 @@
-/** A cluster of 0.10.0 whose configuration needs the steps of the upgrade, and the means of its operator. */
+/** A cluster of real processes with several accounts and an MQTT broker, and the means of its operator. */
 import assert from 'node:assert/strict';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, writeFile } from 'node:fs/promises';
 import { jetstreamManager, type JetStreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { connect as connectDevice, type IClientOptions, type MqttClient } from 'mqtt';
 import { PATIENT } from '../../harness/patience.ts';
-import { MILLRACE, startServers, type ServerProcess, type Servers } from '../../harness/server-process.ts';
+import { startServers, type ServerProcess, type Servers } from '../../harness/server-process.ts';
 import { waitFor, within } from '../../harness/wait-for.ts';
 import { CommandLine, type Outcome, shellWords } from '../../tool/command-line.ts';
 
-export const PASSWORD = 'secret';
-export const ACK_FLAG = 'feature_flags { js_ack_fc_v2: true }';
+const PASSWORD = 'secret';
 
-const user = (name: string, publish?: string): string =>
-  `{ user: ${name}, password: ${PASSWORD}${publish === undefined ? '' : `, permissions: { publish: ${publish} }`} }`;
-const EDITS = '["$JS.API.STREAM.UPDATE.>", "$JS.API.CONSUMER.CREATE.>", "$JS.API.STREAM.MSG.DELETE.>"]';
+const user = (name: string): string => `{ user: ${name}, password: ${PASSWORD} }`;
 
-/** STATS copies work queues of APP. SPARE and IMPORTED are empty, and get backups of APP. */
+/** STATS copies work queues of APP. */
 const CONFIG = `
-console: actions
 lame_duck_grace_period: "1s"
 lame_duck_duration: "30s"
 system_account: SYS
@@ -27,13 +22,7 @@ accounts {
   SYS { users: [${user('admin')}] }
   APP {
     jetstream: enabled
-    users: [
-      ${user('app')}
-      ${user('legacy', '{ allow: [] }')}
-      ${user('editor', EDITS)}
-      ${user('forgotten', EDITS)}
-      ${user('backup', '["$JS.API.>", "$JS.ACK.>", "$JS.FC.>", "$JS.SNAPSHOT.>"]')}
-    ]
+    users: [${user('app')}]
     exports: [
       { service: "$JS.API.CONSUMER.CREATE.>", response_type: stream }
       { service: "$JS.FC.>" }
@@ -49,50 +38,26 @@ accounts {
       { stream: { account: APP, subject: "to.stats.>" } }
     ]
   }
-  SPARE { jetstream: enabled, users: [${user('spare')}] }
-  IMPORTED { jetstream: enabled, users: [${user('imported')}] }
 }`;
 
 export class Site {
   readonly servers: Servers;
-  readonly oldBinary: string;
-  readonly hasAckFlag: boolean;
-  readonly backups: string;
   readonly #connections: NatsConnection[] = [];
 
-  private constructor(servers: Servers, oldBinary: string, hasAckFlag: boolean) {
-    this.hasAckFlag = hasAckFlag;
+  private constructor(servers: Servers) {
     this.servers = servers;
-    this.oldBinary = oldBinary;
-    this.backups = join(servers.directory, 'backups');
   }
 
-  /** The nodes have no `store_dir`, so each stores in its own temporary directory. */
-  static async open(binary: string, hasAckFlag: boolean): Promise<Site> {
-    const config = `${CONFIG}\n${hasAckFlag ? ACK_FLAG : ''}`;
-    const servers = await startServers({ nodes: 3, binary, config, jetstream: 'key: ""', mqtt: '' });
-    const site = new Site(servers, binary, hasAckFlag);
-    await Promise.all(site.nodes.map((node) => node.kill('SIGTERM')));
-    await site.edit(/store_dir: .*/, '');
-    for (const node of site.nodes) {
-      const { HOME, TMPDIR } = site.environmentOf(node);
-      for (const directory of [HOME, TMPDIR]) await mkdir(directory);
-      await rename(node.storeDir, join(TMPDIR, 'millrace'));
-    }
-    await site.start(...site.nodes);
-    return site;
+  static async open(binary: string): Promise<Site> {
+    return new Site(await startServers({ nodes: 3, binary, config: CONFIG, mqtt: '' }));
   }
 
   get nodes(): readonly ServerProcess[] {
     return this.servers.nodes;
   }
 
-  environmentOf({ storeDir }: ServerProcess) {
-    return { HOME: `${storeDir}.home`, TMPDIR: `${storeDir}.tmp`, XDG_STATE_HOME: undefined };
-  }
-
   async start(...nodes: readonly ServerProcess[]): Promise<void> {
-    for (const node of nodes) node.start(this.environmentOf(node));
+    for (const node of nodes) node.start();
     for (const node of nodes)
       await waitFor(`${node.name} being ready`, async () => (await this.get(node, '/healthz?ready=1')).ok);
   }
@@ -121,12 +86,6 @@ export class Site {
 
   execute(binary: string, ...words: readonly string[]): Promise<Outcome> {
     return new CommandLine(this.servers.urls.join(','), binary).start(words).ended;
-  }
-
-  /** Returns the complaints of `-t`, or undefined if it accepts the node's configuration. */
-  async complaints({ configFile }: Pick<ServerProcess, 'configFile'>, binary = MILLRACE): Promise<string | undefined> {
-    const { code, stdout, stderr } = await this.execute(binary, '-t', '-c', configFile);
-    return code === 0 ? undefined : stdout + stderr;
   }
 
   /** Runs a command of the new version as this user, and returns all that it has printed. */

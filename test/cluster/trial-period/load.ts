@@ -1,4 +1,4 @@
-/** The applications that keep working through all steps of the upgrade, and the audit of what they were promised. */
+/** The applications that keep working through the upgrade, and the audit of what they were promised. */
 import assert from 'node:assert/strict';
 import { jetstream, type JetStreamManager, type StreamSource } from '@nats-io/jetstream';
 import { type KV, Kvm } from '@nats-io/kv';
