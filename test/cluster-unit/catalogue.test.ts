@@ -414,7 +414,7 @@ test('a deletion is remembered until each holder has dropped its copy or was rem
   }
   for (const node of members) {
     const groupNames = node === members[2] ? ['G4', 'G5'] : ['G2', 'G4', 'G5'];
-    state.apply({ op: 'reserve', nextGroup: 1 as GroupId, dropped: { node, groupNames } });
+    state.apply({ op: 'dropped', node, groupNames });
   }
   const sink = new Pages();
   source.machine.beginCheckpoint();

@@ -158,7 +158,7 @@ export class CatalogueMachine implements StateMachine {
   }
 
   isBookkeeping({ body }: Entry): boolean {
-    return decodeRecords(body).every(({ op }) => op === 'settle' || op === 'reserve');
+    return decodeRecords(body).every(({ op }) => op === 'settle' || op === 'reserve' || op === 'dropped');
   }
 
   statusChanged(status: GroupStatus): void {

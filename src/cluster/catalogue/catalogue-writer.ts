@@ -7,7 +7,6 @@ import type { NodeId } from '../../base/brand.ts';
 import { UnavailableError } from '../../base/errors.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import type { Entry, GroupHandle, GroupId, GroupStatus, LogIndex, Term } from '../../raft/index.ts';
-import { META_GROUP } from '../../raft/index.ts';
 import { encodeRecords, type MetaListener } from './catalogue-machine.ts';
 import {
   type CatalogueRecord,
@@ -151,7 +150,7 @@ export class CatalogueWriter implements MetaListener {
   /** @throws {UnavailableError} */
   async noteDropped(dropped: DroppedCopies): Promise<void> {
     this.#checkLeading();
-    await this.#propose({ record: { op: 'reserve', nextGroup: META_GROUP, dropped }, outcome: undefined }, undefined);
+    await this.#changeCluster({ op: 'dropped', ...dropped });
   }
 
   /** Resolves when reads of the catalogue on this node are linearizable. @throws {UnavailableError} */
@@ -222,7 +221,8 @@ export class CatalogueWriter implements MetaListener {
       return inFlight === undefined ? { kind: 'answer', result } : { kind: 'wait', settled: inFlight.settled };
     }
     if (change.kind === 'deleteStream') {
-      const { awaitsDrops } = this.#options;
+      // A cluster without a stored level may have nodes of 0.11, which can't apply the report of a drop.
+      const awaitsDrops = this.#options.state.level > 0 ? this.#options.awaitsDrops : undefined;
       return { kind: 'propose', record: { op: 'delete', account, name, awaitsDrops }, outcome: undefined };
     }
     if (change.kind === 'settleStream') {
