@@ -4,7 +4,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { completeCatalogue } from '../../src/cluster/catalogue/catalogue-completion.ts';
-import { CatalogueMachine, encodeRecords } from '../../src/cluster/catalogue/catalogue-machine.ts';
+import { CatalogueMachine, encodeRecords, NO_LISTENER } from '../../src/cluster/catalogue/catalogue-machine.ts';
 import { CatalogueState, type CatalogueRecord } from '../../src/cluster/catalogue/catalogue-state.ts';
 import type { CatalogueChange, CatalogueResult, StreamAssignment } from '../../src/cluster/index.ts';
 import { MetaMember } from '../../src/cluster/meta/meta-member.ts';
@@ -469,10 +469,28 @@ test('listeners are called once for each change, in order, also for changes that
 test('a log entry of a newer version stops the group', () => {
   const { machine: replica } = machine();
   const entry = entryOf(1, []);
-  const body = Buffer.from(entry.body.toString().replace('"version":1', '"version":2'));
+  const body = Buffer.from(entry.body.toString().replace('"version":1', '"version":3'));
   assert.throws(() => {
     replica.apply([{ ...entry, body }]);
-  }, /version 2/);
+  }, /version 3/);
+});
+
+test('the level never falls, survives a checkpoint, and stops a version that lacks it', async () => {
+  const entries = [11, 10].map((level, at) => entryOf(at + 1, [{ op: 'level', level }]));
+  const { machine: source } = machine();
+  source.apply(entries);
+  const sink = new Pages();
+  source.beginCheckpoint();
+  source.writePages(sink, Infinity);
+  const checkpoint = () => ({ appliedIndex: entries[1]!.index, pages: sink.inOrder() });
+  const { state, machine: restored } = machine();
+  await restored.restore(checkpoint());
+  assert.equal(state.level, 11);
+
+  const older = () => new CatalogueMachine(new CatalogueState(), NO_LISTENER, 10);
+  const refusal = /apply level 11, which this version lacks: start the newer version again/;
+  assert.throws(() => void older().apply(entries), refusal);
+  await assert.rejects(older().restore(checkpoint()), refusal);
 });
 
 test('while a replica rebuilds its catalogue, it shows the previous content', async () => {

@@ -337,23 +337,27 @@ describe('a cluster of the last release', { skip }, () => {
     },
   );
 
-  test('a node that goes back after the last upgrade stops its replica, and loses nothing', THIRD_TIER, async () => {
-    const servers = await startServers({ nodes: 3, binary });
-    const [first, second] = servers.nodes as [ServerProcess, ServerProcess];
-    const acked = new Map<number, number>();
-    try {
-      await addNumbers(first);
-      for (const node of servers.nodes) await replace(node, MILLRACE);
-      await publishSomeAt(servers, second, acked);
-      await first.kill('SIGKILL');
-      Object.assign(first, { binary }).start();
-      await waitFor('the stop of the replica', async () => (await first.log()).includes('group.failed'));
-      await replace(first, MILLRACE);
-      await publishSomeAt(servers, first, acked);
-    } finally {
-      await servers.stop('SIGKILL');
-    }
-  });
+  test(
+    'a node that goes back after the last upgrade is refused with advice, and loses nothing',
+    THIRD_TIER,
+    async () => {
+      const servers = await startServers({ nodes: 3, binary });
+      const [first, second] = servers.nodes as [ServerProcess, ServerProcess];
+      const acked = new Map<number, number>();
+      try {
+        await addNumbers(first);
+        for (const node of servers.nodes) await replace(node, MILLRACE);
+        await publishSomeAt(servers, second, acked);
+        await first.kill('SIGKILL');
+        Object.assign(first, { binary }).start();
+        await waitFor('the refusal', async () => /catalogue of version 2|reached level 10/.test(await first.log()));
+        await replace(first, MILLRACE);
+        await publishSomeAt(servers, first, acked);
+      } finally {
+        await servers.stop('SIGKILL');
+      }
+    },
+  );
 
   test('nodes of an earlier release are refused, and all say what to do, which then works', async () => {
     const earlier = RELEASES.at(-2)!;

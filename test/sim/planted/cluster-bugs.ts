@@ -1,6 +1,7 @@
 /** Bugs that tests plant in clocks, storage, Raft and the cluster layer, to show that the simulation finds them. */
 import type { TimestampUs } from '../../../src/base/brand.ts';
 import { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
+import { ClusterLevel } from '../../../src/cluster/cluster-level.ts';
 import { ClusteredNode } from '../../../src/cluster/clustered-node.ts';
 import { Formation } from '../../../src/cluster/meta/formation.ts';
 import { MetaMember } from '../../../src/cluster/meta/meta-member.ts';
@@ -23,6 +24,7 @@ import { faulty, sound } from '../faulty.ts';
 import { Process } from '../machine/process.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
+const levelStatus = sound(ClusterLevel, 'status');
 const flush = sound(ProtocolWriter, 'flush');
 const append = sound(ActiveSegment, 'append');
 const write = sound(LoggedDisk, 'write');
@@ -59,6 +61,20 @@ const TWO_EMPTY_NODES_FIRST: Partial<DisasterPlan> = {
 };
 
 export const CLUSTER_BUGS = {
+  ignoredHold: {
+    what: 'the level rises during a trial period',
+    changes: [
+      faulty(ClusterLevel, {
+        status() {
+          const status = levelStatus.call(this);
+          return { ...status, holders: status.holders.filter(({ reason }) => reason === 'older') };
+        },
+      }),
+    ],
+    symptom: /which this version lacks|the last release can't apply/,
+    kind: 'clients',
+    plan: { hasOlderNode: true, faults: ['crash'] },
+  },
   clockReadOnce: {
     what: 'a wall clock is read at the start only',
     changes: [
