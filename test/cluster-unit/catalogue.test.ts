@@ -489,7 +489,9 @@ test('the level never falls, survives a checkpoint, and stops a version that lac
 
   const older = () => new CatalogueMachine(new CatalogueState(), NO_LISTENER, 10);
   const refusal = /apply level 11, which this version lacks: start the newer version again/;
-  assert.throws(() => void older().apply(entries), refusal);
+  assert.throws(() => {
+    older().apply(entries);
+  }, refusal);
   await assert.rejects(older().restore(checkpoint()), refusal);
 });
 
