@@ -17,6 +17,7 @@ import type { StreamConfigJson } from '../../src/api/streams/stream-wire.ts';
 
 const LIMITS: StreamConfigLimits = {
   clustered: true,
+  level: 10,
   maxDuplicateWindowMs: 0,
   maxConsumers: -1,
   maxBytesRequired: false,
@@ -46,6 +47,13 @@ function refusal(
   const result = normalise(json, limits);
   return result.ok ? undefined : [result.error.errCode, result.error.description];
 }
+
+test('schedules and counters may refuse new messages at a limit, once the previous release is gone', () => {
+  for (const feature of [{ allow_msg_schedules: true }, { allow_msg_counter: true }]) {
+    assert.equal(refusal({ ...feature, discard: 'new' }), undefined);
+    assert.match(refusal({ ...feature, discard: 'new' }, { level: 9 })![1], /cannot use discard new until the upgrade/);
+  }
+});
 
 test('names are checked first', () => {
   const text = `stream name is required and can not contain '.', '*', '>', '\\', '/'`;

@@ -47,7 +47,6 @@ const CREATION: readonly Scenario[] = [
     'a counter stream excludes settings that could lose counts',
     ['C'],
     [
-      refusesConfig({ discard: 'new' }, 'counter stream cannot use discard new'),
       refusesConfig({ allow_msg_ttl: true }, 'counter stream cannot use message TTLs'),
       refusesConfig({ allow_msg_schedules: true }, 'counter stream cannot use message schedules'),
       refusesConfig({ retention: 'interest' }, 'counter stream can only use limits retention'),

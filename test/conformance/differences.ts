@@ -65,6 +65,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
+    what: 'A stream with schedules or counters may have `discard: new`. A schedule that finds no capacity waits.',
+    why: '`nats-server` refuses that, so a limit there drops jobs or counters. Nor does it restore such a stream.',
+  },
+  {
+    topic: 'Streams',
     what: 'While a stream is restored, its name and subjects are taken: creating or restoring it again gives 10058 or 10130.',
     why: '`nats-server` accepts both requests, and one of them fails at the end.',
   },

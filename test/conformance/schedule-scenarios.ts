@@ -50,13 +50,6 @@ const CONFIGURATION: readonly Scenario[] = [
     [
       fails(
         'STREAM.CREATE.S',
-        { name: 'S', allow_msg_schedules: true, discard: 'new' },
-        500,
-        10052,
-        'message scheduling cannot use discard new',
-      ),
-      fails(
-        'STREAM.CREATE.S',
         { name: 'S', allow_msg_schedules: true, allow_rollup_hdrs: true, deny_purge: true },
         500,
         10052,

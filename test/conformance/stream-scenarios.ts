@@ -221,11 +221,6 @@ const CONFIGURATION: readonly Scenario[] = [
     { subject_delete_marker_ttl: 5 },
     'subject delete marker TTL must be at least 1 second',
   ),
-  invalid(
-    'counters and discard new exclude each other',
-    { allow_msg_counter: true, discard: 'new' },
-    'counter stream cannot use discard new',
-  ),
   refused(
     'a mirror has no subjects',
     { mirror: { name: 'O' }, subjects: ['m'] },

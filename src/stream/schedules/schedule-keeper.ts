@@ -1,7 +1,8 @@
 /**
  * Fires message schedules on a timer of the stream's leader: works out when each is due, and proposes the message that
  * it creates. Everything follows from the stored schedules and the times when they last fired. So the leader of the
- * next term computes the plan again, and a schedule that missed several times fires once.
+ * next term computes the plan again, and a schedule that missed several times fires once. So does one that has
+ * waited for capacity in a stream with `discard: new`.
  */
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import { UnavailableError } from '../../base/errors.ts';
@@ -12,6 +13,8 @@ import { pause, type Runtime } from '../../base/runtime.ts';
 import { DeadlineHeap } from '../expiry/deadline-heap.ts';
 import type { MessageReader } from '../records/message-reader.ts';
 import type { ProducedMessage } from '../entries/produced-batch.ts';
+import { emptyMessageView, readMessage } from '../messages/message-format.ts';
+import { PublishChecks } from '../publish/publish-checks.ts';
 import { transformed, transformOf } from '../publish/subject-rewriter.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { SCHEDULE_RETRY_MS, SCHEDULES_TOGETHER_MS, UNREADABLE_RETRY_MS } from '../time-limits.ts';
@@ -26,6 +29,8 @@ const MAX_FIRING = 256;
 const MAX_FIRING_BYTES = 512 * 1024;
 /** Maximum number of new schedules kept in a list for planning. If there are more, all schedules are planned again. */
 const MAX_FRESH = 4096;
+/** Schedules that wait for capacity are tried again this far apart, however many there are. */
+const RETRY_SPACING_US = 1000;
 
 export class ScheduleKeeper {
   readonly #state: ReplicatedState;
@@ -44,12 +49,16 @@ export class ScheduleKeeper {
   readonly #unwatch: () => void;
   /** New schedules that are not planned yet. */
   #fresh: number[] = [];
+  readonly #checks: PublishChecks;
+  /** When the last of the schedules that wait for capacity is tried again. */
+  #lastRetryUs = 0;
   #isPlanned = false;
   #isBusy = false;
   #isOver = false;
 
   constructor(options: UpkeepContext) {
     this.#state = options.state;
+    this.#checks = new PublishChecks(options.state);
     this.#diskGate = options.diskGate;
     this.#gate = options.entryGate;
     this.#runtime = options.runtime;
@@ -127,6 +136,7 @@ export class ScheduleKeeper {
 
   #allSchedules(): number[] {
     this.#due.clear();
+    this.#lastRetryUs = 0;
     this.#plannedAfterUs = this.#clock.node.movedUs;
     return [...this.#state.schedules.seqs()];
   }
@@ -156,12 +166,17 @@ export class ScheduleKeeper {
     const fired: number[] = [];
     const batch: ProducedMessage[] = [];
     let bytes = 0;
-    while (this.#due.next <= nowUs && fired.length < MAX_FIRING && bytes < MAX_FIRING_BYTES) {
+    for (let tried = 0; this.#due.next <= nowUs && tried < MAX_FIRING && bytes < MAX_FIRING_BYTES; tried++) {
       const seq = this.#due.pop();
       if (!this.#state.schedules.has(seq)) continue;
       const product = await this.#productOf(seq);
       if (product === 'unavailable') {
         this.#retryLater(seq);
+        continue;
+      }
+      if (product !== undefined && (await this.#gate.pass(() => this.#mustWait(product)))) {
+        this.#lastRetryUs = Math.max(nowUs + SCHEDULE_RETRY_MS * US_PER_MS, this.#lastRetryUs + RETRY_SPACING_US);
+        this.#due.push(this.#lastRetryUs, seq);
         continue;
       }
       fired.push(seq);
@@ -177,6 +192,18 @@ export class ScheduleKeeper {
       await pause(this.#runtime, SCHEDULE_RETRY_MS);
     }
     for (const seq of fired) if (!this.#isOver) await this.#planOne(seq);
+  }
+
+  /** Replicas decide that again when they apply the message. Asking here keeps the attempts out of the log. */
+  #mustWait({ message }: ProducedMessage): boolean {
+    const view = emptyMessageView();
+    readMessage(message, 0, message.length, view);
+    const { subjectStart, headersStart, payloadStart, end } = view;
+    this.#checks.trustProduced(view);
+    return this.#checks.mustWait(
+      view,
+      this.#state.messageBytes(headersStart - subjectStart, payloadStart - headersStart, end - payloadStart),
+    );
   }
 
   /** Creates the message of the schedule at `seq`. Undefined if the schedule isn't due. */

@@ -249,6 +249,18 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'holder !== node',
     'mutant(ID, $&, false)',
   ],
+  [
+    'a schedule fires into a stream that became full after its leader had looked',
+    'stream/entries/batch-applier.ts',
+    'this.#checks.mustWait(this.#view, this.#size())',
+    'mutant(ID, $&, false)',
+  ],
+  [
+    'a total includes an increment that was refused',
+    'stream/publish/publish-checks.ts',
+    "allowMsgCounter && discard === 'new'",
+    'mutant(ID, $&, false)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {
