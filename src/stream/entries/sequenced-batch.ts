@@ -4,7 +4,8 @@
  *
  * The entry header is followed by `u32 count`, `count` messages in stored form as in any batch, `f64 firstSeq`, and
  * `count` times `f64 timestampUs`. Message number i has sequence `firstSeq + i`. A missing message is represented by a
- * stub, which consists of a prefix only. A batch without messages makes the stream continue at `firstSeq`.
+ * stub, which has no subject. In a restore, its payload may be the message's id (saved-ids.ts).
+ * A batch without messages makes the stream continue at `firstSeq`.
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { enlarged } from '../../base/bytes/byte-writing.ts';
@@ -133,5 +134,5 @@ export function sequencedTimeUs(body: Buffer, { messagesEnd }: SequencedBatchLay
 
 /** True for a stub, which stands for a missing message. */
 export function isStub(view: MessageView): boolean {
-  return view.end - view.start === MESSAGE_PREFIX_BYTES;
+  return view.subjectStart === view.headersStart;
 }

@@ -22,7 +22,8 @@ const MAX_DEDUPE_IDS = 8 * 1024 * 1024;
 /** Forgotten ids freed with each entry, and with each new id. */
 const FREED_PER_ENTRY = 4096;
 const FREED_PER_ID = 2;
-const ENTRY_BYTES = 18;
+/** The size of an encoded entry without its id. */
+export const ENTRY_BYTES = 18;
 
 /** The numbers of an entry of the queue. Sequences are ascending; a negative one means that the id was forgotten early. */
 const SEQ = 0;
@@ -129,6 +130,26 @@ export class DedupeWindow {
     this.#queue[pageOf(ordinal - this.#base)]![(ordinal % IDS_PER_PAGE) * FIELDS + SEQ] = -seq;
   }
 
+  /** The sequence of an entry of the window; negative if its id was forgotten early. */
+  seqAt(ordinal: number): number {
+    return this.#get(ordinal, SEQ);
+  }
+
+  /** The size of an encoded entry. */
+  bytesAt(ordinal: number): number {
+    return ENTRY_BYTES + this.#ids.lengthOf(this.#get(ordinal, ID));
+  }
+
+  /** Writes an entry as `f64 seq | f64 timeUs | u16 length | id`, and returns its end. */
+  encode(ordinal: number, target: Buffer, at: number): number {
+    const id = this.#get(ordinal, ID);
+    const [start, length] = [this.#ids.startOf(id), this.#ids.lengthOf(id)];
+    target.writeDoubleBE(this.#get(ordinal, SEQ), at);
+    target.writeDoubleBE(this.#get(ordinal, TIME_US), at + 8);
+    target.writeUInt16BE(length, at + 16);
+    return copyBytes(target, at + ENTRY_BYTES, this.#ids.segment(id), start, start + length);
+  }
+
   /** Restores one page of a checkpoint; pages come in order. Returns false if the page is invalid. */
   restorePage(page: number, value: Buffer): boolean {
     if (value.length < 2) return false;
@@ -223,25 +244,16 @@ export class DedupeWindow {
     }
   }
 
-  /** Encodes a page: `u16 first within the page`, then `f64 seq | f64 timeUs | u16 length | id` for each id. */
+  /** Encodes a page: `u16 first within the page`, then its entries. */
   #encodePage(page: number): Buffer | undefined {
     const first = Math.max(this.#head, page * IDS_PER_PAGE);
     const end = Math.min(this.#tail, (page + 1) * IDS_PER_PAGE);
     if (first >= end) return undefined;
     let bytes = 2;
-    for (let ordinal = first; ordinal < end; ordinal++) {
-      bytes += ENTRY_BYTES + this.#ids.lengthOf(this.#get(ordinal, ID));
-    }
+    for (let ordinal = first; ordinal < end; ordinal++) bytes += this.bytesAt(ordinal);
     const value = Buffer.allocUnsafeSlow(bytes);
     let at = value.writeUInt16BE(first - page * IDS_PER_PAGE, 0);
-    for (let ordinal = first; ordinal < end; ordinal++) {
-      const id = this.#get(ordinal, ID);
-      const start = this.#ids.startOf(id);
-      at = value.writeDoubleBE(this.#get(ordinal, SEQ), at);
-      at = value.writeDoubleBE(this.#get(ordinal, TIME_US), at);
-      at = value.writeUInt16BE(this.#ids.lengthOf(id), at);
-      at = copyBytes(value, at, this.#ids.segment(id), start, start + this.#ids.lengthOf(id));
-    }
+    for (let ordinal = first; ordinal < end; ordinal++) at = this.encode(ordinal, value, at);
     return value;
   }
 }

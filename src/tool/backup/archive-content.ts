@@ -62,6 +62,8 @@ export interface ArchiveHead {
   readonly consumers: BackupConsumer[];
   /** Lets mirrors and sources continue after a restore. Only Millrace writes it. */
   lineage?: object | undefined;
+  /** The duplicate window, as far as the messages don't have it. Only Millrace writes it, since version 0.12. */
+  ids?: string | undefined;
 }
 
 export type Messages = AsyncIterable<readonly ArchivedMessage[]>;
@@ -79,7 +81,8 @@ export async function* archivedMessages(
   const reader = new ArchiveReader(
     {
       state: (json) => {
-        head.lineage = (JSON.parse(json.toString()) as ArchiveHead).lineage;
+        const state = JSON.parse(json.toString()) as ArchiveHead & { readonly message_ids?: string };
+        [head.lineage, head.ids] = [state.lineage, state.message_ids];
       },
       consumer: (consumer, json) => {
         head.consumers.push({ name: consumer, json: JSON.parse(json.toString()) as object });
@@ -108,14 +111,21 @@ export async function* archivedMessages(
 export interface ArchiveContent {
   readonly state: StreamState;
   readonly lineage?: object | undefined;
+  readonly ids?: string | undefined;
   readonly consumers: readonly BackupConsumer[];
   readonly messages: Messages;
 }
 
 /** Yields an archive in the form that servers restore. */
-export async function* encodeArchive({ state, lineage, consumers, messages }: ArchiveContent): AsyncGenerator<Buffer> {
+export async function* encodeArchive({
+  state,
+  lineage,
+  ids,
+  consumers,
+  messages,
+}: ArchiveContent): AsyncGenerator<Buffer> {
   const [encoder, writer] = [new S2Encoder(), new ArchiveWriter()];
-  writer.state({ ...state, consumer_count: consumers.length, lineage });
+  writer.state({ ...state, consumer_count: consumers.length, lineage, message_ids: ids });
   for (const { name, json } of consumers) writer.consumer(name, json);
   for await (const some of messages) {
     for (const message of some) {

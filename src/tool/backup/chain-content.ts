@@ -101,7 +101,13 @@ export async function contentOf(directory: string, backup: Backup): Promise<Arch
   await reading.return(undefined);
   const kept = keptMessages(directory, backup);
   const messages = hasSources(backup) ? withoutOrigins(kept) : kept;
-  return { state: newest.state, lineage: newest.lineage ?? head.lineage, consumers: head.consumers, messages };
+  return {
+    state: newest.state,
+    lineage: newest.lineage ?? head.lineage,
+    ids: head.ids,
+    consumers: head.consumers,
+    messages,
+  };
 }
 
 async function* withoutOrigins(

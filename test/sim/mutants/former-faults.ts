@@ -261,6 +261,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     "allowMsgCounter && discard === 'new'",
     'mutant(ID, $&, false)',
   ],
+  [
+    'a restore forgets the ids of removed messages',
+    'jetstream/requests/archives/restore-session.ts',
+    'this.#options.target.takesIds',
+    'mutant(ID, $&, false)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

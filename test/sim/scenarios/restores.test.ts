@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { LeaderRoute } from '../../../src/jetstream/leader-route.ts';
 import { MAX_CHOSEN_SEQ } from '../../../src/stream/index.ts';
 import { api, outcomeOf, streamInfo, tryApi } from '../clients/jetstream.ts';
+import { Shop } from '../commands/shop.ts';
 import { objectsOf } from '../epilogue/server-objects.ts';
 import { privateOf } from '../probed.ts';
 import { contentOf, createStream, restart, scenario } from '../scenario.ts';
@@ -93,6 +94,44 @@ for (const nodes of [1, 3]) {
       assert.ok(await api(stage.operator.admin, 'STREAM.RESTORE.S', { config, state: {} }));
       await restart(stage, stage.world.nodes);
       await createStream(stage, 'S');
+    },
+  );
+}
+
+for (const parts of [1, 2]) {
+  scenario(
+    `a backup of ${parts} part(s) keeps the ids of removed messages for the rest of their window`,
+    { nodes: 3, inspected: {} },
+    async (stage) => {
+      const { world, operator } = stage;
+      const shop = new Shop(stage);
+      await shop.create({ S: { subjects: ['s.*'], num_replicas: 3, duplicate_window: 60e9 } });
+      /** Returns the sequences of the answers. A duplicate has that of its original. */
+      const publish = async (...ids: string[]): Promise<number[]> => {
+        const seqs: number[] = [];
+        for (const id of ids) {
+          const answer = await operator.admin.request(`s.${id.at(-1)}`, id, { headers: { 'Nats-Msg-Id': id } });
+          seqs.push((JSON.parse(answer!.payload) as { seq: number }).seq);
+        }
+        return seqs;
+      };
+      const ids = ['a', 'b', 'c', 'd', 'purged-e', 'redrive.f', 'g'];
+      await publish(...ids);
+      if (parts > 1) await shop.run('stream backup S DIR');
+      for (const seq of [1, 3, 6, 7]) await api(operator.admin, 'STREAM.MSG.DELETE.S', { seq });
+      await api(operator.admin, 'STREAM.PURGE.S', { filter: 's.e' });
+      await shop.run('stream backup S DIR --incremental');
+      await shop.lose('S');
+      await world.sleep(30_000);
+      await shop.run('stream restore DIR');
+      await restart(stage, world.nodes);
+      assert.deepEqual(await contentOf(stage, 'S', 2), [
+        [2, 'b'],
+        [4, 'd'],
+      ]);
+      assert.deepEqual(await publish(...ids), [1, 2, 3, 4, 8, 9, 7]);
+      await world.sleep(30_000);
+      assert.deepEqual(await publish('a', 'g'), [10, 11]);
     },
   );
 }

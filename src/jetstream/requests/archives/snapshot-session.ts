@@ -147,19 +147,23 @@ export class SnapshotSession {
   async #sendArchive(): Promise<void> {
     const { stream } = this.#options.local;
     const identity = await stream.identity();
-    await stream.query((index) => this.#sendFrom(this.#moment(index, identity)));
+    const { cut, startSeq } = this.#options.request;
+    // They are older than the archive, so none stands for a message that it has missed. A part without a cut is no backup.
+    const ids = cut === undefined && startSeq > 0 ? NOTHING : await stream.queryInSlices((index) => index.savedIds());
+    await stream.query((index) => this.#sendFrom(this.#moment(index, identity), ids));
   }
 
   /** Call it at the moment `start`, because it takes the consumers and counts the messages before its first wait. */
-  async #sendFrom(start: Moment): Promise<void> {
+  async #sendFrom(start: Moment, ids: Buffer): Promise<void> {
     const { local, request } = this.#options;
     const { stream, consumers } = local;
     const names = request.withConsumers ? consumers.registry.names() : [];
     // Consumers are older than the cut, so after a restore they may repeat a message, but skip none.
     const archived = names.map((name) => ({ name, consumer: consumers.archived(name) }));
     const { identity, state, lineage } = start.document;
-    // The reference server ignores the lineage.
-    this.#writer.state({ ...state, consumer_count: archived.length, lineage });
+    // The reference server ignores the lineage and the ids.
+    const saved = { lineage, ...(ids.length > 0 && { message_ids: ids.toString('base64') }) };
+    this.#writer.state({ ...state, consumer_count: archived.length, ...saved });
     for (const { name, consumer } of archived) {
       if (consumer !== undefined) this.#writer.consumer(name, archivedConsumerJson(consumer));
     }

@@ -1,0 +1,63 @@
+/**
+ * Carries the duplicate window through a backup. A restored message brings its own id, so a backup lists only the ids
+ * whose messages are gone, such as those of finished jobs: `f64 seq | f64 timeUs | u16 length | id`, by ascending
+ * sequence. A restore puts each into the stub of its message (sequenced-batch.ts), so that the window fills in order.
+ */
+import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
+import { startsWith } from '../../base/bytes/starts-with.ts';
+import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
+import { REDRIVE_ID_PREFIX } from '../../base/delivery/dead-letter-headers.ts';
+import type { MessageView } from '../messages/message-format.ts';
+import type { ReplicatedState } from '../replicated-state.ts';
+import { ENTRY_BYTES } from './dedupe-window.ts';
+
+/** They are part of one JSON document, which is written and parsed without a pause. Older ones are left out. */
+export const MAX_SAVED_ID_BYTES = 8 * 1024 * 1024;
+const REDRIVE_ID = Buffer.from(REDRIVE_ID_PREFIX);
+const NONE = Buffer.alloc(0);
+
+/**
+ * Leaves out the ids that the server gives itself. They refer to dead letters or MQTT sessions in other streams, whose
+ * backups may be older, and a duplicate would then drop the only copy of a message.
+ */
+export function* savedIds({ dedupe, store, config }: ReplicatedState): Sliced<Buffer> {
+  if (config.name.startsWith(MQTT_STREAM_PREFIX)) return NONE;
+  const meter = new SliceMeter();
+  let ids = NONE;
+  let at = MAX_SAVED_ID_BYTES;
+  for (let ordinal = dedupe.head + dedupe.size - 1; ordinal >= dedupe.head; ordinal--) {
+    const seq = dedupe.seqAt(ordinal);
+    if (seq > 0 && !store.isLive(seq)) {
+      const start = at - dedupe.bytesAt(ordinal);
+      if (start < 0) break;
+      if (ids === NONE) ids = Buffer.allocUnsafeSlow(MAX_SAVED_ID_BYTES);
+      dedupe.encode(ordinal, ids, start);
+      if (!startsWith(ids, start + ENTRY_BYTES, at, REDRIVE_ID)) at = start;
+    }
+    spend(1);
+    if (meter.isOver) yield* meter.pause();
+  }
+  return ids.subarray(at);
+}
+
+/** Yields each id of a backup with its sequence. Ends at one that is malformed, since the messages matter more. */
+export function* readSavedIds(ids: Buffer, lastSeq: number): Generator<readonly [seq: number, id: Buffer], undefined> {
+  for (let at = 0, before = 0; at + ENTRY_BYTES < ids.length;) {
+    const [seq, end] = [ids.readDoubleBE(at), at + ENTRY_BYTES + ids.readUInt16BE(at + 16)];
+    const isSound =
+      Number.isInteger(seq) && seq > before && seq <= lastSeq && Number.isSafeInteger(ids.readDoubleBE(at + 8));
+    if (!isSound || end > ids.length) return;
+    yield [seq, ids.subarray(at, end)];
+    [at, before] = [end, seq];
+  }
+}
+
+/** Adds the id in a stub to the window, unless it has expired. */
+export function restoreId(
+  { dedupe, clockUs, config }: ReplicatedState,
+  { buffer, payloadStart, end }: MessageView,
+  seq: number,
+): void {
+  const [start, timeUs] = [payloadStart + ENTRY_BYTES, buffer.readDoubleBE(payloadStart + 8)];
+  if (timeUs > clockUs - config.duplicateWindowMs * 1000) dedupe.add(buffer, start, end, seq, timeUs);
+}
