@@ -267,6 +267,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'this.#options.target.takesIds',
     'mutant(ID, $&, false)',
   ],
+  [
+    'a crash of a queue stops its mirror as a restore does',
+    'api/consumers/shared-history.ts',
+    '(await stream.query(isRestored))',
+    'mutant(ID, $&, true)',
+  ],
 ];
 
 export function formerFaults(): Mutation[] {

@@ -406,6 +406,22 @@ scenario('an edit after a restore of both streams repeats nothing', { nodes: 1 }
   await assertHolds(stage, 'A.x.1 A.x.3 A.y.2');
 });
 
+scenario('a mirror goes on after a crash has given its queue a new identity', { nodes: 1, ...HUB }, async (stage) => {
+  const { world, operator } = stage;
+  const far = stage.client('west', { node: startEdge(world, 'west'), stays: true });
+  await createStream(stage, 'A', { ...ORIGIN, retention: 'workqueue', persist_mode: 'async' });
+  await createStream(stage, 'T', { mirror: originIn('hub', 'A') }, far);
+  await publish(stage);
+  await operator.admin.request('A.1', 'A.1');
+  // The mirror has it, but has not confirmed it.
+  await world.sleep(100);
+  assert.deepEqual([await storedPayloads(far, 'T'), await storedPayloads(operator.admin, 'A')], [['A.1'], ['A.1']]);
+  await restart(stage, world.nodes);
+  await publish(stage);
+  await publish(stage, 'A.2');
+  await assertHolds(stage, 'A.1 A.2', far);
+});
+
 scenario('a restored copy goes on with its consumer at another site', { nodes: 1, ...HUB }, async (stage) => {
   const far = stage.client('west', { node: startEdge(stage.world, 'west'), stays: true });
   await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' }, far);
