@@ -70,7 +70,7 @@ function drawLimits(random: Random): Partial<StreamConfig> {
   };
 }
 
-/** Delete markers and schedules need rollups, and schedules exclude `discard: new`. */
+/** Delete markers and schedules need rollups, and the model knows no schedule that waits for capacity. */
 function drawTimed(random: Random): Partial<StreamConfig> {
   const discard = random.pick(['old', 'old', 'new'] as const);
   if (random.chance(0.5)) return { discard };
