@@ -44,7 +44,6 @@ export namespace millrace {
         stopping: boolean;
         hasStoppedReplica: boolean;
         holdsLevel: boolean;
-        tellsTime: boolean;
         proof: string;
         static encode(message: millrace.Description.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.Description & millrace.Description.$Shape;
@@ -74,7 +73,6 @@ export namespace millrace {
             stopping?: (boolean|null);
             hasStoppedReplica?: (boolean|null);
             holdsLevel?: (boolean|null);
-            tellsTime?: (boolean|null);
             proof?: (string|null);
             $unknowns?: Uint8Array[];
         }
@@ -242,52 +240,6 @@ export namespace millrace {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.InterestUpdate.Interest.$Properties;
-        }
-    }
-    interface IClockReading extends millrace.ClockReading.$Properties {
-    }
-    class ClockReading {
-        constructor(properties?: millrace.ClockReading.$Properties);
-        $unknowns?: Uint8Array[];
-        sentMs: number;
-        echoMs?: (number|null);
-        systemUs: number;
-        timeUs?: (number|null);
-        jumps: millrace.ClockReading.Jump.$Properties[];
-        hasGoneBack: boolean;
-        static encode(message: millrace.ClockReading.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ClockReading & millrace.ClockReading.$Shape;
-    }
-    namespace ClockReading {
-        interface $Properties {
-            sentMs?: (number|null);
-            echoMs?: (number|null);
-            systemUs?: (number|null);
-            timeUs?: (number|null);
-            jumps?: (millrace.ClockReading.Jump.$Properties[]|null);
-            hasGoneBack?: (boolean|null);
-            $unknowns?: Uint8Array[];
-        }
-        type $Shape = millrace.ClockReading.$Properties;
-        interface IJump extends millrace.ClockReading.Jump.$Properties {
-        }
-        class Jump {
-            constructor(properties?: millrace.ClockReading.Jump.$Properties);
-            $unknowns?: Uint8Array[];
-            toUs: number;
-            byUs: number;
-            mayCorrect: boolean;
-            static encode(message: millrace.ClockReading.Jump.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ClockReading.Jump & millrace.ClockReading.Jump.$Shape;
-        }
-        namespace Jump {
-            interface $Properties {
-                toUs?: (number|null);
-                byUs?: (number|null);
-                mayCorrect?: (boolean|null);
-                $unknowns?: Uint8Array[];
-            }
-            type $Shape = millrace.ClockReading.Jump.$Properties;
         }
     }
     interface ILeaderships extends millrace.Leaderships.$Properties {

@@ -29,8 +29,8 @@ export interface Runtime {
    */
   monotonicMs(): number;
   /**
-   * The time of day, which may be set forward or back at any time. Use it to show times, never for decisions that
-   * affect safety. In a server it is the cluster's time (time/node-clock.ts).
+   * The system clock, which may be set forward or back at any time. Use it to show times, never for decisions that
+   * affect safety.
    */
   wallUs(): TimestampUs;
   /** Runs `task` after the current turn of the event loop, after sockets were served (setImmediate). */
@@ -43,7 +43,7 @@ export interface Runtime {
   after(delayMs: number, task: () => void): Timer;
   /** A random number in [0, 1). */
   random(): number;
-  /** Defined if `wallUs` may differ from the system clock: the same runtime with that clock. See `realTime`. */
+  /** Defined if `wallUs` runs ahead of the system clock: the same runtime without that lead. See `realTime`. */
   readonly real?: Runtime;
   /** Defined if a test can hold back the time of streams and consumers: by how much it has done so. See `elapsedMs`. */
   heldMs?(): number;
@@ -57,7 +57,7 @@ export function elapsedMs(runtime: Runtime): number {
   return runtime.monotonicMs() - heldMs;
 }
 
-/** The runtime for times that come from outside, such as a login's expiry. Neither peers nor a test's skip move it. */
+/** The runtime for times that come from outside and don't move when a test skips time, such as a login's expiry. */
 export function realTime(runtime: Runtime): Runtime {
   return runtime.real ?? runtime;
 }

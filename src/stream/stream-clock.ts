@@ -1,16 +1,17 @@
 /**
- * The clock of a stream on this node. It follows the node's time (base/time/node-clock.ts), but no entry's time is
- * before that of the last one. If the node's time is behind, the stream's time continues from where it was, a little
- * slower than real time, until the other has caught up. So the order by time stays the order by sequence, and ages,
+ * The clock of a stream on this node. It follows the system clock but never goes back. If the clock is set back, or if
+ * a new leader's clock is behind that of the previous one, the stream's time continues from where it was, a little
+ * slower than real time, until the clock has caught up. So the order by time stays the order by sequence, and ages,
  * times to live and time windows continue to count.
  *
- * If the node's time jumps forward, the stream's time follows at once. What it has jumped since the last entry is the
- * *lead*, and doesn't count towards ages. A leader writes its lead into the log as a step (clock-steps.ts), before the
- * first entry that has the new time. The moment at which an entry arrives only limits a lead, and never causes one.
+ * If the clock is set forward, or if a new leader's clock is ahead, the stream's time follows at once. Existing
+ * messages must not become older by that. So each replica also keeps the *log's time*: that of the last entry, continued
+ * by a clock that nobody can set. What the stream's time is ahead of it is the *lead*, and doesn't count towards ages.
+ * A leader writes its lead into the log as a step (clock-steps.ts), before the first entry that has the new time.
  */
 import type { TimestampUs } from '../base/brand.ts';
 import { elapsedMs, type Runtime } from '../base/runtime.ts';
-import { MIN_CLOCK_STEP_US } from '../base/time-limits.ts';
+import { MIN_CLOCK_JUMP_US } from '../base/time-limits.ts';
 import { NodeClock } from '../base/time/node-clock.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import { type ClockStep, timeAfterUs, timeBeforeUs } from './clock-steps.ts';
@@ -18,6 +19,8 @@ import { FRESH_AFTER_MS, HISTORY_US } from './time-limits.ts';
 
 /** Speed of the stream's time while it is ahead of the clock: an hour is made up for in ten hours. */
 const PACE_AHEAD = 0.9;
+/** After a step, the log may stay quiet for this part of the time since then. That takes about 200 entries in a year. */
+const QUIET_PART = 1 / 16;
 
 /** The part of the replicated state on which ages depend. */
 interface AgedState {
@@ -29,25 +32,24 @@ interface AgedState {
 export class StreamClock {
   readonly node: NodeClock;
   readonly #state: () => AgedState;
-  /** Time of the last entry; 0 if there is none. */
-  #entryUs = 0;
-  /** The latest time that is known to need no step, which is never before `#entryUs`, and the monotonic clock then. */
-  #knownUs = 0;
-  #knownMs = 0;
-  /** The last reading, and its lead: 0, or at least a step. */
-  #readUs = 0;
-  #leadUs = 0;
-  /** Time of the last entry that this node has proposed in its term, and the part of the lead that is on its way. */
-  #proposedUs = 0;
-  #proposedLeadUs = 0;
-  /** See `reached`. */
-  #reachedUs = 0;
-  /** True while messages have times from this node's system clock, which its cluster has not confirmed. */
-  #isUnconfirmed = false;
+  /** The stream's time at the last reading, and the monotonic clock at that moment. */
+  #lastUs = 0;
+  #lastMs = 0;
   /** Time of the entry since which no entry has arrived faster than it was created. */
   #runUs = -Infinity;
   #runMs = 0;
   #isFresh = false;
+  /** Time of the last entry; 0 if there is none. */
+  #entryUs = 0;
+  /** By how much the log's time is ahead of `#steadyUs`. */
+  #logAheadUs = -Infinity;
+  /** True once an entry has shown that difference. Until then, it rests on the clock that the process started with. */
+  #isMeasured = false;
+  /** The lead at the last reading. 0 if it is too small to be a jump. */
+  #leadUs = 0;
+  #isFollowing = false;
+  /** Like `#logAheadUs`, for the last entry that this node has proposed in its term. */
+  #proposedAheadUs = -Infinity;
 
   constructor(runtime: Runtime, state: () => AgedState) {
     this.node = NodeClock.of(runtime);
@@ -56,41 +58,15 @@ export class StreamClock {
 
   nowUs(): TimestampUs {
     const nowMs = elapsedMs(this.node);
-    const wallUs = this.node.wallUs();
-    const { isAgreed } = this.node;
-    const floorUs = Math.max(this.#reachedUs, this.#proposedUs);
-    if (this.#knownUs === 0) return (this.#readUs = Math.max(wallUs, floorUs)) as TimestampUs;
-    // Until the cluster has a time, the stream's continues from its last entry.
-    const nodeUs = isAgreed || this.#isUnconfirmed ? wallUs : 0;
-    const passedUs = (nowMs - this.#knownMs) * US_PER_MS;
-    const readUs = (this.#readUs = Math.max(nodeUs, floorUs, this.#knownUs + passedUs * PACE_AHEAD));
-    let leadUs = readUs - this.#knownUs - passedUs;
-    if (leadUs >= MIN_CLOCK_STEP_US && !this.#isUnconfirmed) {
-      // In a stream without steps, each message has the time that the cluster had when it was stored.
-      const isTrue = this.#state().clockSteps.length === 0 && this.#proposedUs <= this.#entryUs;
-      leadUs = Math.min(leadUs, this.node.jumpedBeyondUs(this.#entryUs, isTrue) + readUs - nodeUs);
+    this.#lastUs = Math.max(this.node.wallUs(), this.#slowUs(nowMs));
+    this.#lastMs = nowMs;
+    if (this.#entryUs > 0) {
+      const leadUs = this.#lastUs - this.#steadyUs - this.#logAheadUs;
+      // While the stream's time runs slow, so does the log's.
+      if (leadUs < 0) this.#logAheadUs += leadUs;
+      this.#leadUs = leadUs < MIN_CLOCK_JUMP_US ? 0 : leadUs;
     }
-    // A jump is not carried along, because the clock may be corrected before any entry is written.
-    if (leadUs >= MIN_CLOCK_STEP_US) this.#leadUs = leadUs;
-    else {
-      this.#know(readUs, nowMs);
-      this.#isUnconfirmed &&= !isAgreed;
-    }
-    return Math.floor(readUs) as TimestampUs;
-  }
-
-  /**
-   * The time for an entry with new messages. They need a time of day even before the cluster has one, or the next
-   * process would add this one's downtime to their age.
-   */
-  stampUs(): TimestampUs {
-    this.#isUnconfirmed ||= !this.node.isAgreed;
-    return this.nowUs();
-  }
-
-  /** The node's time, which may be before the stream's. Until the cluster has a time, it is not after it. */
-  timeOfDayUs(): number {
-    return this.node.isAgreed ? this.node.wallUs() : Math.min(this.node.wallUs(), this.nowUs());
+    return Math.floor(this.#lastUs) as TimestampUs;
   }
 
   /** The stream's time without the lead, for an entry that no step can precede. */
@@ -98,32 +74,41 @@ export class StreamClock {
     return Math.floor(this.nowUs() - this.#leadUs) as TimestampUs;
   }
 
-  /** True if the last reading had a lead that the leader has yet to propose. */
-  get needsStep(): boolean {
-    return this.#leadUs - this.#proposedLeadUs >= MIN_CLOCK_STEP_US;
+  /** The step that the leader must propose before an entry with the time of the last reading, if there is one. */
+  get unloggedStep(): ClockStep | undefined {
+    if (this.#leadUs === 0) return undefined;
+    const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.#steadyUs + this.#proposedAheadUs);
+    if (this.#lastUs - beforeUs < MIN_CLOCK_JUMP_US) return undefined;
+    return { beforeUs: Math.floor(beforeUs), afterUs: Math.floor(this.#lastUs) };
   }
 
   /**
-   * The step that the leader must propose before an entry with the time of the last reading, if there is one. Messages
-   * whose time is not the node's get an empty one, since a correction of the clock must not make them older.
+   * True if the leader should propose an entry only for the time of the last reading. A clock that has jumped may be
+   * behind again at the next start, and its correction then skips all time since the last entry.
    */
-  stepBefore(hasMessages: boolean): ClockStep | undefined {
-    const afterUs = Math.floor(this.#readUs);
-    if (this.needsStep) return { beforeUs: Math.floor(afterUs - this.#leadUs + this.#proposedLeadUs), afterUs };
-    if (!hasMessages || this.#state().clockSteps.length > 0) return undefined;
-    return afterUs - this.node.wallUs() < MIN_CLOCK_STEP_US ? undefined : { beforeUs: afterUs - 1, afterUs };
+  get needsEntry(): boolean {
+    if (this.unloggedStep !== undefined) return true;
+    const step = this.#state().clockSteps.at(-1);
+    return step !== undefined && this.#lastUs - this.#entryUs > (this.#entryUs - step.afterUs) * QUIET_PART;
   }
 
-  /** This node has proposed an entry with the time of the last reading, `timestampUs`, and before it its step. */
+  /** This node has proposed an entry with the time `timestampUs`. */
   proposed(timestampUs: TimestampUs): void {
-    if (this.#knownUs === 0) this.#know(timestampUs);
-    this.#proposedUs = timestampUs;
-    if (this.needsStep) this.#proposedLeadUs = this.#leadUs;
+    this.#proposedAheadUs = timestampUs - this.#steadyUs;
+    this.#isMeasured = true;
   }
 
   /** This node's term as the leader is over, and its last proposals may be lost. */
   termEnded(): void {
-    this.#proposedUs = this.#proposedLeadUs = 0;
+    this.#proposedAheadUs = -Infinity;
+  }
+
+  /**
+   * True for a follower that has caught up. The entries that other replicas apply don't show the log's time: they may
+   * have waited long for a majority, or for this node to return.
+   */
+  set isFollowing(isFollowing: boolean) {
+    this.#isFollowing = isFollowing;
   }
 
   /** The stream's time `ageUs` of real time ago. */
@@ -136,7 +121,7 @@ export class StreamClock {
   timeAfterUs(sinceUs: number, ageUs: number): number {
     const afterUs = timeAfterUs(this.#state().clockSteps, sinceUs, ageUs) + this.#leadUs;
     if (!this.#mayHaveLeftOrigin) return afterUs;
-    return Math.max(afterUs, sinceUs + ageUs + this.nowUs() - this.#originUs);
+    return Math.max(afterUs, sinceUs + ageUs + this.#slowUs(elapsedMs(this.node)) - this.#originUs);
   }
 
   /**
@@ -155,14 +140,16 @@ export class StreamClock {
 
   /** True if the last reading had a lead, and less than `withinUs` of real time had passed since the entry of `sinceUs`. */
   hasStepped(sinceUs: number, withinUs: number): boolean {
-    return this.#leadUs > 0 && this.#readUs - this.#leadUs - sinceUs < withinUs;
+    return this.#leadUs > 0 && this.#lastUs - this.#leadUs - sinceUs < withinUs;
   }
 
   /** An entry with the leader's time `timestampUs` is applied. */
   applied(timestampUs: TimestampUs): void {
     const nowMs = elapsedMs(this.node);
-    // A leader has read its clock since it proposed the entry. Any other node goes by the log.
-    if (timestampUs > Math.min(this.#knownUs, this.#proposedUs)) this.#know(timestampUs, nowMs);
+    if (timestampUs > this.#slowUs(nowMs)) {
+      this.#lastUs = timestampUs;
+      this.#lastMs = nowMs;
+    }
     this.#entryUs = timestampUs;
     const passedMs = nowMs - this.#runMs;
     const isFaster = timestampUs - this.#runUs > passedMs * US_PER_MS + HISTORY_US;
@@ -171,12 +158,17 @@ export class StreamClock {
       this.#runMs = nowMs;
     }
     this.#isFresh = !isFaster && passedMs >= FRESH_AFTER_MS;
+    this.#followLog(timestampUs);
   }
 
-  #know(timeUs: number, nowMs = elapsedMs(this.node)): void {
-    this.#knownUs = timeUs;
-    this.#knownMs = nowMs;
-    this.#leadUs = this.#proposedLeadUs = 0;
+  /** A fresh entry shows the log's time. Of any other, it is only known that the log has been that far. */
+  #followLog(timestampUs: TimestampUs): void {
+    const aheadUs = timestampUs - this.#steadyUs;
+    const isExact = this.#isFresh && this.#isFollowing;
+    const assumedUs = this.#isMeasured ? -Infinity : this.node.movedUs - this.#jumpedSinceUs(timestampUs);
+    this.#logAheadUs = isExact ? aheadUs : Math.max(this.#logAheadUs, aheadUs, assumedUs);
+    this.#isMeasured ||= isExact;
+    this.#leadUs = 0;
   }
 
   /** The system clock was moved ahead on purpose, so entries that are on their way have an earlier time. */
@@ -186,11 +178,14 @@ export class StreamClock {
   }
 
   /**
-   * The stream's last message has the time `timestampUs`, perhaps from another stream whose clock was ahead. The
-   * difference is a lead, and makes no message older.
+   * The stream's last message has the time `timestampUs`, perhaps from another stream whose clock was ahead. The log's
+   * time stays, so the difference is a lead, and makes no message older.
    */
   reached(timestampUs: TimestampUs): void {
-    this.#reachedUs = timestampUs;
+    const nowMs = elapsedMs(this.node);
+    if (timestampUs <= this.#slowUs(nowMs)) return;
+    this.#lastUs = timestampUs;
+    this.#lastMs = nowMs;
   }
 
   /** The state was restored from a checkpoint, whose last entry had the time `timestampUs`. */
@@ -204,7 +199,21 @@ export class StreamClock {
    * leader's clock was. For history, possibly from before a restart, it depends on the clocks.
    */
   ageMs(timestampUs: TimestampUs): number {
-    if (this.#isFresh) return 0;
-    return Math.max(0, Math.floor((Math.max(this.nowUs(), this.node.wallUs()) - timestampUs) / US_PER_MS));
+    return this.#isFresh ? 0 : Math.max(0, Math.floor((this.nowUs() - timestampUs) / US_PER_MS));
+  }
+
+  /** The time of day as it would be if the clock had not been set since the start. */
+  get #steadyUs(): number {
+    return this.node.wallUs() - this.node.movedUs;
+  }
+
+  #jumpedSinceUs(sinceUs: number): number {
+    let jumpedUs = Math.min(0, this.node.movedUs);
+    for (const { toUs, byUs } of this.node.jumps) if (toUs > sinceUs) jumpedUs += byUs;
+    return Math.max(jumpedUs, this.node.movedUs);
+  }
+
+  #slowUs(nowMs: number): number {
+    return this.#lastUs + (nowMs - this.#lastMs) * US_PER_MS * PACE_AHEAD;
   }
 }

@@ -15,7 +15,7 @@ function started(): { readonly runtime: FakeRuntime; readonly clock: StreamClock
     config: {},
     store: { lastTimestampUs: 0 },
   }));
-  clock.applied(clock.nowUs());
+  clock.nowUs();
   return { runtime, clock };
 }
 
@@ -69,33 +69,35 @@ test('a step is proposed once in a term, and again if the term ends before it is
   clock.applied(beforeUs);
   runtime.wallAheadMs = HOUR_MS;
   const afterUs = clock.nowUs();
-  assert.deepEqual(clock.stepBefore(false), { beforeUs, afterUs });
+  assert.deepEqual(clock.unloggedStep, { beforeUs, afterUs });
   clock.proposed(afterUs);
-  assert.equal(clock.stepBefore(false), undefined);
+  assert.equal(clock.unloggedStep, undefined);
   clock.termEnded();
-  assert.deepEqual(clock.stepBefore(false), { beforeUs, afterUs });
+  assert.deepEqual(clock.unloggedStep, { beforeUs, afterUs });
 });
 
-test('a jump that is corrected before any entry is written leaves no trace, in either order', () => {
-  for (const errorMs of [HOUR_MS, -HOUR_MS]) {
-    const parts = started();
-    parts.runtime.wallAheadMs = errorMs;
-    parts.clock.nowUs();
-    parts.runtime.advance(1000);
-    parts.runtime.wallAheadMs = 0;
-    assert.deepEqual([aheadMs(parts), parts.clock.stepBefore(true)], [0, undefined]);
-  }
-});
-
-test('what a stream has lost while it ran slow is a step when the clock is corrected', () => {
-  const { runtime, clock } = started();
-  runtime.wallAheadMs = -24 * HOUR_MS;
+test('after a step, a quiet stream logs most of its time in few entries', () => {
+  const runtime = new FakeRuntime();
+  const clockSteps: ClockStep[] = [];
+  const state = { clockSteps, config: {}, store: { lastTimestampUs: 0 } };
+  const clock = new StreamClock(runtime, () => state);
+  clock.applied(clock.nowUs());
   runtime.advance(HOUR_MS);
-  const beforeUs = clock.nowUs();
-  clock.applied(beforeUs);
-  runtime.wallAheadMs = 0;
   const afterUs = clock.nowUs();
-  assert.deepEqual([afterUs - beforeUs, clock.stepBefore(true)], [100 * HOUR_MS, { beforeUs, afterUs }]);
+  assert.deepEqual([clock.needsEntry], [false]);
+  clockSteps.push({ beforeUs: afterUs - 1, afterUs });
+  clock.applied(afterUs);
+  const entriesUs: number[] = [afterUs];
+  for (let check = 0; check < 8640; check++) {
+    runtime.advance(10_000);
+    const nowUs = clock.nowUs();
+    if (clock.needsEntry) {
+      clock.applied(nowUs);
+      entriesUs.push(nowUs);
+    }
+    assert.ok(entriesUs.at(-1)! - afterUs >= 0.9 * (nowUs - afterUs));
+  }
+  assert.ok(entriesUs.length < 130, `${entriesUs.length} entries in a day`);
 });
 
 test('a message whose time lies inside a step ages from its end', () => {

@@ -50,8 +50,6 @@ export class ExpiryKeeper {
       { minMs: MIN_EXPIRY_INTERVAL_MS, maxMs: MAX_EXPIRY_INTERVAL_MS },
       this.#due,
     );
-    // The time in which this node was down counts only once its cluster has confirmed it.
-    if (!this.#clock.node.isAgreed) void this.#clock.node.agreed.then(this.reschedule);
   }
 
   readonly #due = (): void => {
@@ -107,7 +105,7 @@ export class ExpiryKeeper {
     let isDone = false;
     try {
       // Any entry brings the time and its steps into the log, where other replicas and later processes find them.
-      if (below > 0 || this.#clock.needsStep) await this.#execute({ op: 'expire', below });
+      if (below > 0 || this.#clock.needsEntry) await this.#execute({ op: 'expire', below });
       if (seqs.length > 0) await this.#gate.pass(() => this.#remove(seqs));
       isDone = true;
     } catch (error) {

@@ -82,7 +82,7 @@ export class ScheduleKeeper {
   schedule(): void {
     if (this.#isBusy || this.#isOver || this.#gate.isClosed || this.#state.config.sealed) return;
     if (!this.#isPlanned || this.#fresh.length > 0) void this.#work(() => this.#plan());
-    else if (this.#due.next !== Infinity) this.#timer.set(this.#due.next, this.#clock.timeOfDayUs());
+    else if (this.#due.next !== Infinity) this.#timer.set(this.#due.next, this.#runtime.wallUs());
   }
 
   /** The clock was moved ahead on purpose, so the plan is still right, and only the timer is late. */
@@ -94,7 +94,7 @@ export class ScheduleKeeper {
   /** Time until the next schedule fires. At most 0 while one is being planned or fired. */
   get dueInMs(): number {
     if (this.#state.config.sealed) return Infinity;
-    return this.#isBusy ? 0 : (this.#due.next - this.#clock.timeOfDayUs()) / US_PER_MS;
+    return this.#isBusy ? 0 : (this.#due.next - this.#runtime.wallUs()) / US_PER_MS;
   }
 
   /** The term is over. */
@@ -150,7 +150,7 @@ export class ScheduleKeeper {
       return;
     }
     const schedule = ScheduleMessage.parse(message);
-    const nowUs = this.#clock.timeOfDayUs();
+    const nowUs = this.#runtime.wallUs();
     const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#clock.nowUs() });
     if (next !== undefined) this.#due.push(next.atUs, seq);
     else this.#logger.warn({ seq, zone: schedule?.zone }, 'stream.schedule_not_understood');
@@ -158,11 +158,11 @@ export class ScheduleKeeper {
 
   /** The schedule, or the message that it copies, can't be read now. Other schedules don't wait for it. */
   #retryLater(seq: number): void {
-    this.#due.push(this.#clock.timeOfDayUs() + UNREADABLE_RETRY_MS * US_PER_MS, seq);
+    this.#due.push(this.#runtime.wallUs() + UNREADABLE_RETRY_MS * US_PER_MS, seq);
   }
 
   async #fire(): Promise<void> {
-    const nowUs = this.#clock.timeOfDayUs();
+    const nowUs = this.#runtime.wallUs();
     const fired: number[] = [];
     const batch: ProducedMessage[] = [];
     let bytes = 0;
@@ -211,7 +211,7 @@ export class ScheduleKeeper {
     const message = await this.#reader.read(seq);
     if (message === 'unavailable') return message;
     const schedule = message && ScheduleMessage.parse(message);
-    const nowUs = this.#clock.timeOfDayUs();
+    const nowUs = this.#runtime.wallUs();
     const next = schedule?.next({ ...this.#startOf(seq), nowUs, streamUs: this.#clock.nowUs() });
     if (schedule === undefined || next === undefined || next.atUs > nowUs) return undefined;
     const { store, config } = this.#state;

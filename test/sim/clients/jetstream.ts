@@ -24,12 +24,7 @@ interface ReplicaInfo {
 
 export interface StreamInfo {
   readonly config: { readonly name: string; readonly num_replicas: number };
-  readonly state: {
-    readonly messages: number;
-    readonly first_seq: number;
-    readonly last_seq: number;
-    readonly last_ts: string;
-  };
+  readonly state: { readonly messages: number; readonly first_seq: number; readonly last_seq: number };
   readonly cluster?: {
     readonly leader?: string;
     readonly replicas?: readonly ReplicaInfo[];

@@ -22,12 +22,11 @@ export async function checkHousekeeping({ world, inspector, history }: Stage, sc
   const sinceUs = world.time.wallUs;
   const { processes } = inspector;
   for (const inside of processes) {
-    const { node, host } = inside;
+    const { node, host, process } = inside;
     assert(host instanceof Host);
     const until = (what: string, holds: () => boolean | Promise<boolean>) =>
       world.within(3 * SETTLING_MS, `${node} ${what}`, holds);
-    const errorUs = (): number => host.runtime.wallUs() - world.time.wallUs;
-    const hasScrubbed = (): boolean => (host.scrubStatus().passedUs ?? 0) - errorUs() > sinceUs;
+    const hasScrubbed = (): boolean => (host.scrubStatus().passedUs ?? 0) - process.wallOffsetUs > sinceUs;
     if (scrubs) await world.within(SCRUB_OPENING_MS + SETTLING_MS, `${node} reads all that it stores`, hasScrubbed);
     for (const id of await host.storedGroups())
       await until(`finishes the deletion of group ${id}`, () => !host.isStored(id) || host.nameOf(id) !== undefined);

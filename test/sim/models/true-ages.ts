@@ -3,16 +3,17 @@
  * first stamped on an entry, and judges each message that a leader finds expired.
  */
 import type { Runtime } from '../../../src/base/runtime.ts';
+import { MIN_CLOCK_JUMP_US } from '../../../src/base/time-limits.ts';
 import { ExpiredMessageFinder, type ExpiredMessages } from '../../../src/stream/expiry/expired-messages.ts';
 import type { ReplicatedState } from '../../../src/stream/replicated-state.ts';
 import { StreamClock } from '../../../src/stream/stream-clock.ts';
 import { sound } from '../faulty.ts';
 import { privateOf } from '../probed.ts';
-import type { NodeSurroundings, ServerNode } from '../server-node.ts';
+import type { NodeSurroundings } from '../server-node.ts';
 
 /** Times are noted in steps of this size. The messages of an entry are a microsecond apart, so they span two at most. */
 const GRAIN_US = 100_000;
-/** Less than a second is no jump, and the clocks of two leaders may differ by as much. */
+/** A follower sees an entry a moment after it was stamped. */
 const SLACK_MS = 1000;
 
 const checkers = new WeakMap<Runtime, TrueAges>();
@@ -21,27 +22,21 @@ export class TrueAges {
   readonly #around: NodeSurroundings;
   /** For each stream's name, the true time at which each of its times was first used. */
   readonly #stamped = new Map<string, Map<number, number>>();
-  /** The nodes whose clock was set forward since the first entry. */
-  readonly #ahead = new Set<ServerNode>();
-  #wasAnySetBack = false;
-  /** True once the cluster has had to trust a time at which wrong clocks started, as the manual says that it does. */
+  #wasClockSet = false;
+  /** True once a server has started after a clock was set. It trusts that clock, as the manual says. */
   #isExcused = false;
 
   constructor(around: NodeSurroundings) {
     this.#around = around;
   }
 
-  clockSet(node: ServerNode, byMs: number): void {
-    if (this.#stamped.size === 0) return;
-    if (byMs > 0) this.#ahead.add(node);
-    this.#wasAnySetBack ||= byMs < 0;
+  clockSet(): void {
+    this.#wasClockSet ||= this.#stamped.size > 0;
   }
 
   starts(process: Runtime): void {
     checkers.set(process, this);
-    const { nodes } = this.#around;
-    const isCold = nodes.filter(({ isRunning }) => isRunning).length <= nodes.length / 2;
-    this.#isExcused ||= isCold && (this.#wasAnySetBack || this.#ahead.size > nodes.length / 2);
+    this.#isExcused ||= this.#wasClockSet;
   }
 
   stamped(stream: string, timeUs: number): void {
@@ -50,7 +45,9 @@ export class TrueAges {
   }
 
   expired({ config, store }: ReplicatedState, { below, seqs }: ExpiredMessages): void {
-    if (this.#isExcused) return;
+    // A mirror's leader may be ahead of its origin, and a small jump counts as age.
+    if (this.#isExcused || (this.#wasClockSet && config.mirror !== undefined)) return;
+    const slackMs = SLACK_MS + (this.#wasClockSet ? MIN_CLOCK_JUMP_US / 1000 : 0);
     const { time, nodes, history } = this.#around;
     const times = this.#stamped.get(config.mirror?.name ?? config.name);
     const rate = Math.max(1, ...nodes.map(({ fastestClockRate }) => fastestClockRate));
@@ -63,7 +60,7 @@ export class TrueAges {
       // A message that was copied from another site has no known time.
       const ageMs = time.nowMs - Math.min(times?.get(grain) ?? -Infinity, times?.get(grain - 1) ?? Infinity);
       const limitMs = Math.min(...[config.maxAgeMs, ttls[slot]! * 1000].filter((ms) => ms > 0));
-      if (ageMs * rate + SLACK_MS < limitMs)
+      if (ageMs * rate + slackMs < limitMs)
         history.violation(`message ${seq} of ${config.name} expires early: after ${ageMs} ms of ${limitMs}`);
     }
   }

@@ -190,60 +190,6 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'if (mutant(ID, this.#mayBeAnsweredElsewhere(request, publisher), false))',
   ],
   [
-    'a node that starts goes by its own clock',
-    'cluster/peer-clocks.ts',
-    'const nodes = voters()',
-    'const nodes = mutant(ID, voters(), [self])',
-  ],
-  [
-    'the time goes back when a node with a right clock leaves',
-    'cluster/peer-clocks.ts',
-    'majority - absent',
-    'mutant(ID, $&, majority)',
-  ],
-  [
-    'a node does not learn the jumps that it has missed',
-    'cluster/peer-clocks.ts',
-    'clock.learn(jumps',
-    'clock.learn(mutant(ID, jumps, [])',
-  ],
-  [
-    'a server that starts behind never counts its downtime',
-    'base/time/node-clock.ts',
-    '!isCorrection',
-    'mutant(ID, $&, true)',
-  ],
-  [
-    'a wrong jump after a jump back counts as a correction',
-    'base/time/node-clock.ts',
-    '!this.#hasGoneBack',
-    'mutant(ID, $&, true)',
-  ],
-  [
-    'a correction ages the messages that were stored before it',
-    'stream/stream-clock.ts',
-    '!hasMessages',
-    'mutant(ID, $&, true)',
-  ],
-  [
-    'a message that is stored before the cluster has a time ages by the downtime',
-    'stream/stream-clock.ts',
-    '||= !this.node.isAgreed',
-    '||= mutant(ID, !this.node.isAgreed, false)',
-  ],
-  [
-    'a promoted mirror ages its messages by the time of the last one',
-    'stream/stream-clock.ts',
-    '+ readUs - nodeUs',
-    '+ mutant(ID, readUs - nodeUs, 0)',
-  ],
-  [
-    'a mirror whose time is ahead expires the later messages of its origin',
-    'stream/stream-clock.ts',
-    'config.mirror !== undefined',
-    'mutant(ID, $&, false)',
-  ],
-  [
     'the catalogue forgets a deletion while a holder is down',
     'cluster/catalogue/catalogue-state.ts',
     'holder !== node',
@@ -272,6 +218,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'api/consumers/shared-history.ts',
     '(await stream.query(isRestored))',
     'mutant(ID, $&, true)',
+  ],
+  [
+    'a promoted mirror ages its messages by the time of the last one',
+    'stream/stream-clock.ts',
+    'if (timestampUs <= this.#slowUs(nowMs)) return;',
+    '$& if (mutant(ID, false, true)) this.applied(timestampUs);',
   ],
 ];
 

@@ -1,4 +1,4 @@
-/** Tests that no message expires early, whenever a clock is set while its server runs, or most clocks are right. */
+/** Tests that no message expires early, whenever a clock is set while its server runs. */
 import assert from 'node:assert/strict';
 import { SECOND_TIER } from '../../harness/seeds.ts';
 import { api, NS_PER_MS, streamInfo } from '../clients/jetstream.ts';
@@ -12,9 +12,6 @@ const AGE_MS = 60_000;
 const LEAST_MS = 0.97 * AGE_MS;
 /** The time in which a node notices a jump, and stores it. An earlier crash makes it a jump while the node was down. */
 const NOTICE_MS = 500;
-/** A leader looks at its clock at least once in this time. */
-const CHECK_MS = 11_000;
-const FIVE = { nodes: 5, ...SECOND_TIER };
 const STREAMS = { AGING: { max_age: AGE_MS * NS_PER_MS }, TIMED: { allow_msg_ttl: true } };
 
 /** Publishes messages that expire by `max_age` and by their own time to live, and watches them by the true time. */
@@ -191,129 +188,36 @@ day('a follower takes the entries that it gets after an outage for no jump', {},
   await expiries.expireOnTime();
 });
 
-day('a server that starts behind counts its downtime once its clock is set', { nodes: 1 }, async (day) => {
-  const [node] = day.nodes;
-  const expiries = await Expiries.create(day);
-  day.cutPower();
-  node.setClock(-30 * DAY_MS);
-  await day.stage.world.sleep(AGE_MS);
-  await restart(day, day.nodes, 'crash');
-  node.setClock(0);
-  await day.stage.world.sleep(CHECK_MS);
-  assert.equal(await expiries.check(), 0);
-});
-
-day('a message that is stored before the clock is set does not age by the downtime', { nodes: 1 }, async (day) => {
-  const [node] = day.nodes;
-  const expiries = await Expiries.create(day);
-  day.cutPower();
-  node.setClock(-30 * DAY_MS);
-  await day.stage.world.sleep(2 * AGE_MS);
-  await restart(day, day.nodes, 'crash');
-  await expiries.publish();
-  await restart(day, day.nodes, 'crash');
-  node.setClock(0);
-  await expiries.outlast();
-});
-
-day('a wrong jump that follows a jump back is no correction', { nodes: 1 }, async (day) => {
-  const expiries = await Expiries.create(day);
-  for (const errorMs of [-DAY_MS, 30 * DAY_MS]) {
-    day.nodes[0].setClock(errorMs);
-    await day.stage.world.sleep(NOTICE_MS);
-  }
-  await expiries.outlast();
-});
-
-for (const errorMs of [30 * DAY_MS, -30 * DAY_MS]) {
-  day(
-    `one clock of three that is wrong by ${errorMs / DAY_MS} days from its start changes nothing`,
-    {},
-    async (day) => {
-      const { world } = day.stage;
-      const [, wrong, third] = day.nodes;
-      const expiries = await Expiries.create(day);
-      await day.stop(wrong);
-      wrong.setClock(errorMs);
-      await restart(day, [wrong], 'crash');
-      await lead(day, wrong);
-      await day.stop(third);
-      await world.sleep(5000);
-      await expiries.publish();
-      const { state } = await day.stage.eventually('AGING answers', () => streamInfo(day.client, 'AGING'));
-      assert.ok(Math.abs(Date.parse(state.last_ts) - world.time.wallUs / 1000) < 1000, `it is not ${state.last_ts}`);
-      assert.deepEqual([day.hasLogged('clock.overruled'), third.logged.has('clock.stepped')], [true, false]);
-      await expiries.expireOnTime();
-    },
-  );
+for (const end of ['is healed', 'ends with a crash']) {
+  day(`messages that a node stores alone after a jump keep their age if its cut ${end}`, {}, async (day) => {
+    const { world } = day.stage;
+    const config = { num_replicas: 1, max_age: AGE_MS * NS_PER_MS, duplicate_window: 1e9 };
+    const [lone] = (await day.create('S', 0, config)) as [ServerNode];
+    day.client = day.stage.client('admin', { node: lone });
+    const heal = isolate(world, [lone]);
+    for (const node of day.nodes) node.setClock(30 * DAY_MS);
+    await world.sleep(AGE_MS / 2);
+    await day.fill('S', 1);
+    if (end !== 'is healed') lone.cutPower();
+    heal();
+    lone.start();
+    await world.sleep(0.8 * AGE_MS);
+    assert.equal((await streamInfo(day.client, 'S'))?.state.messages, 1);
+  });
 }
 
-day('a node that was down learns the jump that it has missed', {}, async (day) => {
-  const [, , absent] = day.nodes;
-  const expiries = await Expiries.create(day);
-  await day.stop(absent);
-  for (const node of day.nodes) node.setClock(30 * DAY_MS);
-  await restart(day, [absent], 'crash');
-  await lead(day, absent);
-  await expiries.outlast();
-});
-
-day('a node whose start puts most clocks ahead sees that as a jump', {}, async (day) => {
-  const [first, second] = day.nodes;
-  const expiries = await Expiries.create(day);
-  await day.stop(second);
-  for (const node of [first, second]) node.setClock(30 * DAY_MS);
-  await restart(day, [second], 'crash');
-  await lead(day, second);
-  await expiries.outlast();
-});
-
-day('a follower that stood still takes that for no jump', {}, async (day) => {
-  const [first, frozen] = day.nodes;
-  day.client = day.stage.client('admin', { node: first });
-  const expiries = await Expiries.create(day);
-  await lead(day, first);
-  await day.stage.world.sleep(3000);
-  await expiries.publish();
-  frozen.freeze(AGE_MS / 4);
-  await expiries.publish();
-  await day.stage.world.sleep(AGE_MS / 4);
-  await lead(day, frozen);
-  await expiries.expireOnTime();
-});
-
-day('two nodes of five count their downtime once a third is back, but not for new messages', FIVE, async (day) => {
+day("a mirror whose clock was wrong for a moment keeps its origin's later messages", {}, async (day) => {
   const { world } = day.stage;
-  const pair = (await day.create('S', 1, { max_age: AGE_MS * NS_PER_MS, duplicate_window: 1e9 })).slice(1);
-  day.client = day.stage.client('admin', { node: pair[0]! });
-  const leftAfter = async (whileFew: () => Promise<void>): Promise<number> => {
-    await Promise.all(day.nodes.map((node) => day.stop(node)));
-    await world.sleep(2 * AGE_MS);
-    day.start(pair);
-    await whileFew();
-    await world.sleep(3000);
-    day.start();
-    await world.sleep(3000);
-    return (await day.stage.eventually('S answers', () => streamInfo(day.client, 'S'))).state.messages;
-  };
-  assert.equal(await leftAfter(() => Promise.resolve()), 0);
-  const storeAndRestart = async (): Promise<void> => {
-    await day.fill('S', 1);
-    day.cutPower(pair);
-    day.start(pair);
-  };
-  assert.equal(await leftAfter(storeAndRestart), 1);
-});
-
-day("a mirror whose clock was wrong for a moment keeps its origin's later messages", { nodes: 1 }, async (day) => {
-  const { world } = day.stage;
-  const mirror = { name: 'M', mirror: { name: 'S' }, subjects: [], max_age: 10_000 * NS_PER_MS, num_replicas: 1 };
-  await day.create('S', 1, { num_replicas: 1 });
-  await day.create('M', 0, mirror);
-  // The origin stays quiet meanwhile, so its times are those of a site whose clock is right.
-  day.nodes[0].setClock(DAY_MS);
-  assert.ok(await api(day.client, 'STREAM.UPDATE.M', { ...mirror, description: 'edited' }));
-  day.nodes[0].setClock(0);
+  const [origin] = await day.create('S', 1, { num_replicas: 1 });
+  const mirror = { mirror: { name: 'S' }, subjects: [], max_age: 10_000 * NS_PER_MS, num_replicas: 3 };
+  const wrong = (await day.create('M', 0, mirror)).find((node) => node !== origin)!;
+  await day.stage.eventually(`${wrong.name} leads`, async () => {
+    await api(day.client, 'STREAM.LEADER.STEPDOWN.M', { placement: { preferred: wrong.name } });
+    return (await streamInfo(day.client, 'M'))?.cluster?.leader === wrong.name;
+  });
+  wrong.setClock(DAY_MS);
+  await day.fill('S', 1);
+  wrong.setClock(0);
   await world.sleep(20_000);
   await day.fill('S', 1);
   await world.sleep(5000);
@@ -346,14 +250,8 @@ for (const nodes of [1, 3]) {
     const { world, random } = day.stage;
     const expiries = await Expiries.create(day);
     const [anyNode, anyEnd] = [() => random.pick(day.nodes), () => random.pick(['stop', 'crash'] as const)];
-    const behind = new Set<ServerNode>();
     const jump = (): void => {
-      const errorMs = random.pick([0, -1, 1, 1]) * DAY_MS * (1 + 30 * random.next());
-      for (const node of random.pick([[anyNode()], [anyNode()], day.nodes])) {
-        node.setClock(errorMs);
-        if (errorMs < 0) behind.add(node);
-        else behind.delete(node);
-      }
+      anyNode().setClock(random.pick([0, -1, 1, 1]) * DAY_MS * (1 + 30 * random.next()));
     };
     const events = [
       () => expiries.publish(),
@@ -362,31 +260,12 @@ for (const nodes of [1, 3]) {
       () => (nodes > 1 ? lead(day, anyNode()) : world.sleep(100)),
       () => world.sleep(random.pick([100, 3000, 12_000])),
     ];
-    /** One node is away while clocks jump, its own among them. */
-    const absence = async (): Promise<void> => {
-      const [node, awayMs] = [anyNode(), random.pick([300, 5000])];
-      const heal = isolate(world, random.chance(0.5) ? [node] : []);
-      if (random.chance(0.5)) node.freeze(awayMs);
-      else if (random.chance(0.7)) node.cutPower();
-      world.time.schedule(random.next() * awayMs, jump);
-      await Promise.all([expiries.publish(), world.sleep(awayMs).then(heal)]);
-      node.start();
-      await lead(day, node);
-    };
-    if (nodes > 1) events.push(absence, absence);
     for (let round = 0; round < 12; round++) {
       const event = random.pick(events);
       // A jump during a restart could come while the node is down.
-      const isRestart = event === events[1] || event === events[2];
-      if (isRestart) jump();
+      if (event === events[1] || event === events[2]) jump();
       else world.time.schedule(random.next() * 20, jump);
       await Promise.all([event(), world.sleep(20)]);
-      if (event === events[2] || (isRestart && nodes === 1)) {
-        // A cluster that starts before its last write trusts the correction of its clocks, so that must be right.
-        for (const node of behind) node.setClock(0);
-        behind.clear();
-        await world.sleep(NOTICE_MS);
-      }
       await expiries.check();
     }
     await expiries.outlast();
