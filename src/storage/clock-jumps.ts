@@ -22,7 +22,7 @@ export class ClockJumps {
     const clock = NodeClock.of(runtime);
     const stored = (value && (openJson(CLOCK_JUMPS_KEY, value) as Jump[])) ?? [];
     // A jump into the future has been corrected while the node was down.
-    if (stored.length > 0) clock.learn(stored.filter(({ toUs }) => toUs <= clock.wallUs()));
+    if (stored.length > 0) clock.restore(stored.filter(({ toUs }) => toUs <= clock.wallUs()));
     return new ClockJumps(clock);
   }
 

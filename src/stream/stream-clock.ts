@@ -41,7 +41,7 @@ export class StreamClock {
   #isFresh = false;
   /** Time of the last entry; 0 if there is none. */
   #entryUs = 0;
-  /** By how much the log's time is ahead of `#steadyUs`. */
+  /** By how much the log's time is ahead of `NodeClock.steadyUs`. */
   #logAheadUs = -Infinity;
   /** True once an entry has shown that difference. Until then, it rests on the clock that the process started with. */
   #isMeasured = false;
@@ -61,7 +61,7 @@ export class StreamClock {
     this.#lastUs = Math.max(this.node.wallUs(), this.#slowUs(nowMs));
     this.#lastMs = nowMs;
     if (this.#entryUs > 0) {
-      const leadUs = this.#lastUs - this.#steadyUs - this.#logAheadUs;
+      const leadUs = this.#lastUs - this.node.steadyUs() - this.#logAheadUs;
       // While the stream's time runs slow, so does the log's.
       if (leadUs < 0) this.#logAheadUs += leadUs;
       this.#leadUs = leadUs < MIN_CLOCK_JUMP_US ? 0 : leadUs;
@@ -77,7 +77,7 @@ export class StreamClock {
   /** The step that the leader must propose before an entry with the time of the last reading, if there is one. */
   get unloggedStep(): ClockStep | undefined {
     if (this.#leadUs === 0) return undefined;
-    const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.#steadyUs + this.#proposedAheadUs);
+    const beforeUs = Math.max(this.#lastUs - this.#leadUs, this.node.steadyUs() + this.#proposedAheadUs);
     if (this.#lastUs - beforeUs < MIN_CLOCK_JUMP_US) return undefined;
     return { beforeUs: Math.floor(beforeUs), afterUs: Math.floor(this.#lastUs) };
   }
@@ -94,7 +94,7 @@ export class StreamClock {
 
   /** This node has proposed an entry with the time `timestampUs`. */
   proposed(timestampUs: TimestampUs): void {
-    this.#proposedAheadUs = timestampUs - this.#steadyUs;
+    this.#proposedAheadUs = timestampUs - this.node.steadyUs();
     this.#isMeasured = true;
   }
 
@@ -163,9 +163,9 @@ export class StreamClock {
 
   /** A fresh entry shows the log's time. Of any other, it is only known that the log has been that far. */
   #followLog(timestampUs: TimestampUs): void {
-    const aheadUs = timestampUs - this.#steadyUs;
+    const aheadUs = timestampUs - this.node.steadyUs();
     const isExact = this.#isFresh && this.#isFollowing;
-    const assumedUs = this.#isMeasured ? -Infinity : this.node.movedUs - this.#jumpedSinceUs(timestampUs);
+    const assumedUs = this.#isMeasured ? -Infinity : -this.node.jumpedSinceUs(timestampUs);
     this.#logAheadUs = isExact ? aheadUs : Math.max(this.#logAheadUs, aheadUs, assumedUs);
     this.#isMeasured ||= isExact;
     this.#leadUs = 0;
@@ -200,17 +200,6 @@ export class StreamClock {
    */
   ageMs(timestampUs: TimestampUs): number {
     return this.#isFresh ? 0 : Math.max(0, Math.floor((this.nowUs() - timestampUs) / US_PER_MS));
-  }
-
-  /** The time of day as it would be if the clock had not been set since the start. */
-  get #steadyUs(): number {
-    return this.node.wallUs() - this.node.movedUs;
-  }
-
-  #jumpedSinceUs(sinceUs: number): number {
-    let jumpedUs = Math.min(0, this.node.movedUs);
-    for (const { toUs, byUs } of this.node.jumps) if (toUs > sinceUs) jumpedUs += byUs;
-    return Math.max(jumpedUs, this.node.movedUs);
   }
 
   #slowUs(nowMs: number): number {

@@ -11,7 +11,7 @@ const MAX_JUMPS = 16;
 /** A reading this soon after the last look has no jump before it, so most readings need only the system clock. */
 const LOOK_AFTER_US = 10_000;
 
-/** The time jumped forward by `byUs`, to `toUs` or a moment earlier. */
+/** The time jumped forward by `byUs`, to `toUs` or a moment later. */
 export interface Jump {
   readonly toUs: number;
   readonly byUs: number;
@@ -24,17 +24,21 @@ export class NodeClock implements Runtime {
   readonly usage?: () => ProcessUsage;
   readonly #machine: Runtime;
   #jumps = NO_JUMPS;
+  /** The jumps that earlier processes have seen, whatever has happened since. */
+  #earlier = NO_JUMPS;
   #movedUs = 0;
   /** By how much the time was ahead of the monotonic clock at the last look. Time that a test skips is left out. */
   #aheadUs: number;
-  /** The machine's time of day at the last look. */
+  /** The machine's time of day at the last look, and the monotonic clock then. */
   #lookedUs = 0;
+  #lookedMs: number;
 
   constructor(machine: Runtime) {
     this.real = realTime(machine);
     if (machine.usage !== undefined) this.usage = machine.usage.bind(machine);
     this.#machine = machine;
-    this.#aheadUs = this.real.wallUs() - machine.monotonicMs() * US_PER_MS;
+    this.#lookedMs = machine.monotonicMs();
+    this.#aheadUs = this.real.wallUs() - this.#lookedMs * US_PER_MS;
   }
 
   /** A server gives all its parts the same clock. A part that is tested alone gets one of its own. */
@@ -46,6 +50,11 @@ export class NodeClock implements Runtime {
     const machineUs = this.#machine.wallUs();
     if (machineUs < this.#lookedUs || machineUs > this.#lookedUs + LOOK_AFTER_US) this.#look(machineUs);
     return machineUs;
+  }
+
+  /** The time of day as it would be if the clock had not been set since the start. Time that a test skips does count. */
+  steadyUs(): number {
+    return this.wallUs() - this.#movedUs;
   }
 
   /** The sum of all jumps since the start, forward and back. It stays the same number until the next one. */
@@ -60,20 +69,32 @@ export class NodeClock implements Runtime {
     return this.#jumps;
   }
 
-  /** Adds jumps that this process has not seen itself. */
-  learn(jumps: readonly Jump[]): void {
+  /** Adds the jumps that earlier processes have seen. */
+  restore(jumps: readonly Jump[]): void {
+    this.#earlier = jumps;
     this.#jumps = [...jumps, ...this.#jumps];
   }
 
+  /** How much of the time between `sinceUs` and the start of this process the clock is known to have jumped. */
+  jumpedSinceUs(sinceUs: number): number {
+    let jumpedUs = 0;
+    for (const { toUs, byUs } of this.#earlier) if (toUs > sinceUs) jumpedUs += byUs;
+    return jumpedUs;
+  }
+
   #look(machineUs: number): void {
-    const aheadUs = (this.#machine.real?.wallUs() ?? machineUs) - this.monotonicMs() * US_PER_MS;
+    const nowMs = this.monotonicMs();
+    const aheadUs = (this.#machine.real?.wallUs() ?? machineUs) - nowMs * US_PER_MS;
+    // Another node may have seen the same jump, and logged it, since the last look.
+    const toUs = Math.floor(machineUs - (nowMs - this.#lookedMs) * US_PER_MS);
     const byUs = Math.round(aheadUs - this.#aheadUs);
     this.#aheadUs = aheadUs;
     this.#lookedUs = machineUs;
+    this.#lookedMs = nowMs;
     if (Math.abs(byUs) < MIN_CLOCK_STEP_US) return;
     this.#movedUs += byUs;
     if (byUs < 0) this.#jumps = takenBack(this.#jumps, -byUs);
-    else this.#jumps = [...this.#jumps, { toUs: machineUs, byUs }].slice(-MAX_JUMPS);
+    else this.#jumps = [...this.#jumps, { toUs, byUs }].slice(-MAX_JUMPS);
   }
 
   monotonicMs(): number {
@@ -106,5 +127,5 @@ function takenBack(jumps: readonly Jump[], backUs: number): readonly Jump[] {
   const last = jumps.at(-1);
   if (last === undefined) return jumps;
   if (last.byUs < backUs + MIN_CLOCK_STEP_US) return takenBack(jumps.slice(0, -1), Math.max(0, backUs - last.byUs));
-  return jumps.with(-1, { ...last, toUs: last.toUs - backUs, byUs: last.byUs - backUs });
+  return jumps.with(-1, { toUs: last.toUs - backUs, byUs: last.byUs - backUs });
 }
