@@ -230,7 +230,7 @@ export class ServerNode {
   /** Sets the system clock to the correct time plus `offsetMs`. */
   setClock(offsetMs: number): void {
     this.#note('has its clock set', { offsetMs });
-    this.#around.trueAges.clockSet();
+    this.#around.trueAges.clockSet(offsetMs);
     this.#wallOffsetUs = offsetMs * 1000;
     if (this.#running !== undefined) this.#running.process.wallOffsetUs = this.#wallOffsetUs;
   }

@@ -23,6 +23,9 @@ export class TrueAges {
   /** For each stream's name, the true time at which each of its times was first used. */
   readonly #stamped = new Map<string, Map<number, number>>();
   #wasClockSet = false;
+  /** The errors that clocks have had, and the largest difference between two that is too small for a jump. */
+  readonly #errorsMs = new Set([0]);
+  #smallJumpMs = 0;
   /** True once a server has started after a clock was set. It trusts that clock, as the manual says. */
   #isExcused = false;
 
@@ -30,7 +33,11 @@ export class TrueAges {
     this.#around = around;
   }
 
-  clockSet(): void {
+  clockSet(errorMs: number): void {
+    for (const otherMs of this.#errorsMs.add(errorMs)) {
+      const jumpMs = Math.abs(errorMs - otherMs);
+      if (jumpMs * 1000 < MIN_CLOCK_JUMP_US) this.#smallJumpMs = Math.max(this.#smallJumpMs, jumpMs);
+    }
     this.#wasClockSet ||= this.#stamped.size > 0;
   }
 
@@ -45,9 +52,8 @@ export class TrueAges {
   }
 
   expired({ config, store }: ReplicatedState, { below, seqs }: ExpiredMessages): void {
-    // A mirror's leader may be ahead of its origin, and a small jump counts as age.
+    // A mirror's leader may be ahead of its origin.
     if (this.#isExcused || (this.#wasClockSet && config.mirror !== undefined)) return;
-    const slackMs = SLACK_MS + (this.#wasClockSet ? MIN_CLOCK_JUMP_US / 1000 : 0);
     const { time, nodes, history } = this.#around;
     const times = this.#stamped.get(config.mirror?.name ?? config.name);
     const rate = Math.max(1, ...nodes.map(({ fastestClockRate }) => fastestClockRate));
@@ -60,7 +66,7 @@ export class TrueAges {
       // A message that was copied from another site has no known time.
       const ageMs = time.nowMs - Math.min(times?.get(grain) ?? -Infinity, times?.get(grain - 1) ?? Infinity);
       const limitMs = Math.min(...[config.maxAgeMs, ttls[slot]! * 1000].filter((ms) => ms > 0));
-      if (ageMs * rate + slackMs < limitMs)
+      if (ageMs * rate + SLACK_MS + this.#smallJumpMs < limitMs)
         history.violation(`message ${seq} of ${config.name} expires early: after ${ageMs} ms of ${limitMs}`);
     }
   }

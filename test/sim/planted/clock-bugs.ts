@@ -15,6 +15,6 @@ export const CLOCK_BUGS = {
     ],
     symptom: /expires early/,
     kind: 'timing',
-    plan: { faults: ['clockLeap'], clocksBehindMs: 0 },
+    plan: { faults: ['clockLeap'], clocksBehindMs: 0, durationMs: 4000 },
   },
 } satisfies Record<string, PlantedBug>;
