@@ -73,7 +73,7 @@ export const CLUSTER_BUGS = {
     ],
     symptom: /which this version lacks|the last release can't apply/,
     kind: 'clients',
-    plan: { hasOlderNode: true, faults: ['crash'] },
+    plan: { hasOlderNode: true, faults: ['crashLoop', 'crash'], drills: [], durationMs: 40_000 },
   },
   clockReadOnce: {
     what: 'a wall clock is read at the start only',

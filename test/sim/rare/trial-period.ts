@@ -20,6 +20,7 @@ export function chooseReleases({ nodes, history }: World, isOld: (node: ServerNo
   for (const node of nodes) {
     node.wrapFactories((inner) => {
       if (!isOld(node)) return inner;
+      history.count('starts of the last release');
       return {
         ...inner,
         createCluster: (options) => createCluster({ ...options, applyLevels: LAST_RELEASE }),
