@@ -1,7 +1,12 @@
 /** Bugs that tests plant in the clocks of streams, to show that the simulation finds an early expiry. */
 import { StreamClock } from '../../../src/stream/stream-clock.ts';
+import { plainStreamConfig } from '../../harness/stream-config.ts';
 import { faulty } from '../faulty.ts';
+import { subjectsOf } from '../workloads/modelled/stream-plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
+
+/** Small jumps are excused, so the messages must be meant to outlast them. */
+const AGING = plainStreamConfig({ name: 'S0', subjects: subjectsOf('S0'), numReplicas: 3, maxAgeMs: 60_000 });
 
 export const CLOCK_BUGS = {
   jumpsAge: {
@@ -14,7 +19,7 @@ export const CLOCK_BUGS = {
       }),
     ],
     symptom: /expires early/,
-    kind: 'timing',
-    plan: { faults: ['clockLeap'], clocksBehindMs: 0, durationMs: 4000 },
+    kind: 'models',
+    plan: { streams: [AGING], faults: ['clockLeap'] },
   },
 } satisfies Record<string, PlantedBug>;
