@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nextFiring, parseSchedule } from '../../src/stream/schedules/schedule-pattern.ts';
-import { isKnownZone } from '../../src/stream/schedules/time-zones.ts';
+import { isKnownZone, zoneOffsetMs } from '../../src/stream/schedules/time-zones.ts';
 
 const us = (text: string): number => Date.parse(text) * 1000;
 
@@ -173,6 +173,18 @@ test('a schedule uses the offset that its zone has when it fires', () => {
     '2027-07-01T04:00:00Z',
   ]);
   assert.deepEqual(firings('@daily', 'Asia/Kolkata', '2026-01-15T00:00:00Z', 1), ['2026-01-15T18:30:00Z']);
+});
+
+test('an offset changes at the exact second, also if that is midnight in UTC', () => {
+  for (const [zone, time, before, after] of [
+    ['Europe/Berlin', '2027-03-28T01:00:00Z', 60, 120],
+    ['Australia/Lord_Howe', '2027-04-03T15:00:00Z', 660, 630],
+    ['Europe/Chisinau', '2021-03-28T00:00:00Z', 120, 180],
+    ['SystemV/EST5EDT', '2027-10-31T06:00:00Z', -240, -300],
+  ] as const) {
+    const minutes = [-1, 0].map((ms) => zoneOffsetMs(zone, Date.parse(time) + ms) / 60_000);
+    assert.deepEqual(minutes, [before, after], zone);
+  }
 });
 
 test('time zones must be spelled exactly as in the time zone database', () => {

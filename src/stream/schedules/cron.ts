@@ -7,12 +7,10 @@
  * rhythm. Differs from the reference server, where all patterns follow the clock.
  */
 import { DAY_MS, SECOND_MS } from '../../base/time/units.ts';
-import { isKnownZone, zoneOffsetMs } from './time-zones.ts';
+import { firstChange, isKnownZone, zoneOffsetMs } from './time-zones.ts';
 
 /** A pattern that matches no time within this many years never matches. */
 const HORIZON_MS = 5 * 366 * DAY_MS;
-/** No time zone changes its clocks twice within this time. */
-const STEP_MS = 14 * DAY_MS;
 /** No time zone sets its clocks back by more than this. */
 const MAX_SHIFT_MS = DAY_MS;
 
@@ -212,29 +210,4 @@ function nextOfDay({ hours, minutes, seconds }: CronFields, from: number): numbe
     }
   }
   return undefined;
-}
-
-/**
- * First time in (from, to] at which the zone's offset differs from that at `from`; undefined if it doesn't change. Both
- * must be whole seconds.
- */
-function firstChange(zone: string, from: number, to: number): number | undefined {
-  const offset = zoneOffsetMs(zone, from);
-  for (let start = from; start < to; start += STEP_MS) {
-    const end = Math.min(to, start + STEP_MS);
-    if (zoneOffsetMs(zone, end) !== offset) return bisectChange(zone, start, end);
-  }
-  return undefined;
-}
-
-function bisectChange(zone: string, from: number, to: number): number {
-  const offset = zoneOffsetMs(zone, from);
-  let same = from;
-  let other = to;
-  while (other - same > SECOND_MS) {
-    const middle = Math.floor((same + other) / 2 / SECOND_MS) * SECOND_MS;
-    if (zoneOffsetMs(zone, middle) === offset) same = middle;
-    else other = middle;
-  }
-  return other;
 }
