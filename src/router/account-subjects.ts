@@ -142,7 +142,12 @@ export class AccountSubjects implements Flushable {
       this.#services.add(Buffer.from(buffer.subarray(start, start + decidedBytes)), result);
       return result;
     }
-    this.#cache.store(buffer, start, end, { result, byPrefix: scope === 'prefix', generation: this.#generation });
+    this.#cache.store(buffer, start, end, {
+      result,
+      byPrefix: scope === 'prefix',
+      decidedBytes: scope === 'malformed' ? 0 : decidedBytes,
+      generation: this.#generation,
+    });
     return result;
   }
 

@@ -219,6 +219,25 @@ test('for replies to ever new inboxes with the same prefix, receivers are only l
   assert.equal(router.account(ACCOUNT).cachedMatches, 1);
 });
 
+test('ever new subjects under one open-ended filter are looked up once, until a subscription tells them apart', () => {
+  const { router } = startRouter();
+  const inbox = new Inbox(1);
+  const all = subscribe(router, inbox, 'orders.>');
+  const receiversOf = (subject: string): number => {
+    router.publish(ACCOUNT, { subject, payload: Buffer.alloc(0) });
+    return inbox.take().length;
+  };
+  for (let i = 0; i < 1000; i++) assert.equal(receiversOf(`orders.${i}.eu.new`), 1);
+  assert.equal(router.account(ACCOUNT).statistics.computed, 1);
+  for (const other of ['orders', 'orders.', 'orders..new', 'orders.1..new', 'orders.1.', 'ordersX.1.new']) {
+    assert.equal(receiversOf(other), 0, other);
+  }
+  subscribe(router, inbox, 'orders.7.eu.new');
+  assert.deepEqual(['orders.7.eu.new', 'orders.8.eu.new', 'orders.7.us.new'].map(receiversOf), [2, 1, 1]);
+  router.account(ACCOUNT).unsubscribe(all);
+  assert.deepEqual(['orders.7.eu.new', 'orders.8.eu.new'].map(receiversOf), [1, 0]);
+});
+
 test('the fan-out of an account counts the receivers of its cached matches', () => {
   const { router } = startRouter();
   for (const connection of [1, 2, 3]) subscribe(router, new Inbox(connection), 'many');

@@ -5,6 +5,9 @@
  *
  * Keys are whole subjects, or prefixes including the last dot. Replies go to inboxes whose last token is never used
  * again. If no subscription distinguishes such tokens, one entry serves all subjects with the prefix.
+ *
+ * A shorter prefix is *decisive* if no subscription looks at any token after it, as with `orders.` for `orders.>`. Its
+ * entry serves all subjects that begin with it, so ids in the middle of a subject need no entries either.
  */
 import { unpooledCopy } from '../../base/bytes/byte-writing.ts';
 import { equalBytes } from '../../protocol/index.ts';
@@ -35,6 +38,16 @@ interface Entry {
   readonly hash: number;
   readonly key: Buffer;
   readonly result: MatchResult;
+  readonly isDecisive: boolean;
+}
+
+interface NewResult {
+  readonly result: MatchResult;
+  /** True if the result holds for any last token. */
+  readonly byPrefix: boolean;
+  /** Length of the subject's decisive prefix; 0 if it has none. */
+  readonly decidedBytes: number;
+  readonly generation: number;
 }
 
 export class MatchCache {
@@ -47,6 +60,7 @@ export class MatchCache {
   #subjectHash = 0;
   #prefixHash = 0;
   #prefixEnd = 0;
+  #hasEmptyToken = false;
 
   get size(): number {
     return this.#count;
@@ -66,32 +80,45 @@ export class MatchCache {
     if (this.#prefixEnd === end) return undefined;
     const result =
       this.#at(this.#subjectHash, buffer, start, end) ?? this.#at(this.#prefixHash, buffer, start, this.#prefixEnd);
-    return result?.validAt(generation) === true ? result : undefined;
+    if (result?.validAt(generation) === true) return result;
+    // A subject with an empty token matches nothing, whatever it begins with.
+    return this.#hasEmptyToken ? undefined : this.#byDecisivePrefix(buffer, start, generation);
+  }
+
+  /** Returns a valid result for a decisive prefix of the subject that was hashed last. */
+  #byDecisivePrefix(buffer: Buffer, start: number, generation: number): MatchResult | undefined {
+    for (let at = start, hash = FNV_OFFSET; at < this.#prefixEnd; at++) {
+      hash = Math.imul(hash ^ buffer[at]!, FNV_PRIME);
+      const result = buffer[at] === DOT ? this.#atDecisive(hash, buffer, start, at + 1) : undefined;
+      if (result?.validAt(generation) === true) return result;
+    }
+    return undefined;
   }
 
   /** Stores the result for this subject, or for all subjects with its prefix. */
-  store(
-    buffer: Buffer,
-    start: number,
-    end: number,
-    entry: { readonly result: MatchResult; readonly byPrefix: boolean; readonly generation: number },
-  ): void {
+  store(buffer: Buffer, start: number, end: number, entry: NewResult): void {
     this.#sweep(entry.generation);
     if (this.#count * SLOTS_PER_ENTRY > this.#slots.length && this.#slots.length < MAX_SLOTS) this.#grow();
-    this.#hash(buffer, start, end);
+    const isDecisive = entry.decidedBytes > 0;
+    const byPrefix = isDecisive || entry.byPrefix;
+    this.#hash(buffer, start, isDecisive ? start + entry.decidedBytes : end);
     if (this.#prefixEnd === end) return;
-    const hash = entry.byPrefix ? this.#prefixHash : this.#subjectHash;
-    const key = unpooledCopy(buffer, start, entry.byPrefix ? this.#prefixEnd : end);
+    const hash = byPrefix ? this.#prefixHash : this.#subjectHash;
+    const key = unpooledCopy(buffer, start, byPrefix ? this.#prefixEnd : end);
     if (key.length > LONG_KEY_BYTES) this.#longKeyBytes += key.length;
     if (this.#targets + entry.result.targets > MAX_TARGETS || this.#longKeyBytes > MAX_LONG_KEY_BYTES) this.clear();
-    this.#insert({ hash, key, result: entry.result });
+    this.#insert({ hash, key, result: entry.result, isDecisive });
   }
 
-  /** Removes what a change of interest in exactly this subject makes invalid: its own entry, and that of its prefix. */
+  /** Removes what a change of interest in exactly this subject makes invalid: its own entry, and those of its prefixes. */
   invalidate(buffer: Buffer): void {
     this.#hash(buffer, 0, buffer.length);
     this.#at(this.#subjectHash, buffer, 0, buffer.length)?.invalidate();
     this.#at(this.#prefixHash, buffer, 0, this.#prefixEnd)?.invalidate();
+    for (let at = 0, hash = FNV_OFFSET; at < this.#prefixEnd; at++) {
+      hash = Math.imul(hash ^ buffer[at]!, FNV_PRIME);
+      if (buffer[at] === DOT) this.#atDecisive(hash, buffer, 0, at + 1)?.invalidate();
+    }
   }
 
   clear(): void {
@@ -120,6 +147,11 @@ export class MatchCache {
     return entry.result;
   }
 
+  #atDecisive(hash: number, buffer: Buffer, start: number, end: number): MatchResult | undefined {
+    const isDecisive = this.#slots[hash & (this.#slots.length - 1)]?.isDecisive === true;
+    return isDecisive ? this.#at(hash, buffer, start, end) : undefined;
+  }
+
   #insert(entry: Entry): void {
     const slot = entry.hash & (this.#slots.length - 1);
     const previous = this.#slots[slot];
@@ -145,10 +177,12 @@ export class MatchCache {
     let hash = FNV_OFFSET;
     let prefixHash = FNV_OFFSET;
     let prefixEnd = start;
+    let hasEmptyToken = false;
     for (let at = start; at < end; at++) {
       const byte = buffer[at]!;
       hash = Math.imul(hash ^ byte, FNV_PRIME);
       if (byte === DOT) {
+        if (at === prefixEnd) hasEmptyToken = true;
         prefixHash = hash;
         prefixEnd = at + 1;
       }
@@ -156,5 +190,6 @@ export class MatchCache {
     this.#subjectHash = hash;
     this.#prefixHash = prefixHash;
     this.#prefixEnd = prefixEnd;
+    this.#hasEmptyToken = hasEmptyToken;
   }
 }
