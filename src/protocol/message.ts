@@ -1,5 +1,6 @@
 /** A message on its way through the router, kept as offsets into the buffers that hold its parts, without copies. */
 import { readUint32 } from '../base/bytes/big-endian.ts';
+import { copyBytes } from '../base/bytes/byte-writing.ts';
 import { NO_BYTES } from './bytes.ts';
 import type { Publication } from './publication.ts';
 
@@ -98,16 +99,22 @@ export class Message implements Publication {
   }
 
   /** Returns a copy in a buffer of its own, which is routed by its own subject. `headers` replace its own. */
-  copy(headers = this.buffer.subarray(this.headersStart, this.headersEnd)): Message {
-    const subject = this.subjectBuffer.subarray(this.subjectStart, this.subjectEnd);
-    const reply = this.replyBuffer.subarray(this.replyStart, this.replyEnd);
-    const payload = this.buffer.subarray(this.payloadStart, this.payloadEnd);
-    const whole = Buffer.concat([subject, reply, headers, payload]);
-    const headersStart = subject.length + reply.length;
+  copy(headers?: Buffer): Message {
+    const headerBytes = headers?.length ?? this.headersEnd - this.headersStart;
+    const replyStart = this.subjectEnd - this.subjectStart;
+    const headersStart = replyStart + this.replyEnd - this.replyStart;
+    const payloadStart = headersStart + headerBytes;
+    // Views of the parts would cost more than their bytes.
+    const whole = Buffer.allocUnsafe(payloadStart + this.payloadEnd - this.payloadStart);
+    copyBytes(whole, 0, this.subjectBuffer, this.subjectStart, this.subjectEnd);
+    copyBytes(whole, replyStart, this.replyBuffer, this.replyStart, this.replyEnd);
+    if (headers === undefined) copyBytes(whole, headersStart, this.buffer, this.headersStart, this.headersEnd);
+    else headers.copy(whole, headersStart);
+    copyBytes(whole, payloadStart, this.buffer, this.payloadStart, this.payloadEnd);
     const copy = new Message();
-    copy.setSubject(whole, 0, subject.length);
-    copy.setReply(whole, subject.length, headersStart);
-    copy.setBody(whole, headersStart, headersStart + headers.length, whole.length);
+    copy.setSubject(whole, 0, replyStart);
+    copy.setReply(whole, replyStart, headersStart);
+    copy.setBody(whole, headersStart, payloadStart, whole.length);
     copy.isFromClient = this.isFromClient;
     return copy;
   }
