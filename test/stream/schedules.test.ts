@@ -52,6 +52,26 @@ test('an @at schedule produces its message at that time, and is removed', async 
   ]);
 });
 
+test('a due schedule fires while new schedules arrive in every turn', async () => {
+  const fixture = await openFixture(CONFIG);
+  const plan = (subject: string, ms: number): void => {
+    const headers = { 'Nats-Schedule': `@at ${at(ms)}`, 'Nats-Schedule-Target': 's.t' };
+    fixture.submit([{ subject, headers, payload: subject }]);
+  };
+  plan('s.second', 6);
+  plan('s.first', 5);
+  for (let turn = 0; turn < 30; turn++) {
+    plan(`s.later.${turn}`, 86_400_000);
+    await fixture.group.run();
+    fixture.runtime.advance(0.5);
+  }
+  const products = readAll(fixture.stream).filter((line) => line.includes(' s.t '));
+  assert.deepEqual(
+    products.map((line) => line.split(' ')[2]),
+    ['s.first', 's.second'],
+  );
+});
+
 test('a repeating schedule stays, and its messages name the next time', async () => {
   const fixture = await openFixture(CONFIG);
   await fixture.publish('s.every', { 'Nats-Schedule': '@every 2s', 'Nats-Schedule-Target': 's.t' }, 'x');

@@ -27,8 +27,8 @@ import { leastTtl } from '../expiry/ttl-rewriter.ts';
 
 const MAX_FIRING = 256;
 const MAX_FIRING_BYTES = 512 * 1024;
-/** Maximum number of new schedules kept in a list for planning. If there are more, all schedules are planned again. */
-const MAX_FRESH = 4096;
+/** The list of new schedules is cleared of removed ones when it is this many times as long as there are schedules. */
+const MAX_FRESH_PER_SCHEDULE = 2;
 /** Schedules that wait for capacity are tried again this far apart, however many there are. */
 const RETRY_SPACING_US = 1000;
 
@@ -53,6 +53,8 @@ export class ScheduleKeeper {
   /** When the last of the schedules that wait for capacity is tried again. */
   #lastRetryUs = 0;
   #isPlanned = false;
+  /** Every schedule that was stored before this time of day is planned. */
+  #plannedUs = 0;
   #isBusy = false;
   #isOver = false;
 
@@ -68,20 +70,20 @@ export class ScheduleKeeper {
     this.#produce = options.produce;
     this.#due = new DeadlineHeap((seq) => this.#state.schedules.has(seq));
     this.#timer = new WallTimer(options.runtime, { minMs: SCHEDULES_TOGETHER_MS, maxMs: CLOCK_CHECK_MS }, () => {
-      // If the clock has jumped, the old plan is wrong.
-      if (this.#clock.node.movedUs === this.#plannedAfterUs) void this.#work(() => this.#fire());
-      else this.#replan();
+      this.#fireDue();
     });
     this.#unwatch = options.state.schedules.watch((seq) => {
-      if (this.#fresh.length < MAX_FRESH) this.#fresh.push(seq);
-      else this.#isPlanned = false;
+      const { schedules } = this.#state;
+      if (this.#fresh.push(seq) <= MAX_FRESH_PER_SCHEDULE * schedules.size) return;
+      this.#fresh = this.#fresh.filter((each) => schedules.has(each));
     });
   }
 
   /** Updates the plan and the timer. Call it when the leader is ready, and when entries were applied. */
   schedule(): void {
     if (this.#isBusy || this.#isOver || this.#gate.isClosed || this.#state.config.sealed) return;
-    if (!this.#isPlanned || this.#fresh.length > 0) void this.#work(() => this.#plan());
+    if (this.#isPlanned && this.#fresh.length > 0 && this.#isOverdue) this.#fireDue();
+    else if (!this.#isPlanned || this.#fresh.length > 0) void this.#work(() => this.#plan());
     else if (this.#due.next !== Infinity) this.#timer.set(this.#due.next, this.#runtime.wallUs());
   }
 
@@ -102,6 +104,17 @@ export class ScheduleKeeper {
     this.#isOver = true;
     this.#timer.cancel();
     this.#unwatch();
+  }
+
+  /** What was due before the last planning goes first, or a steady supply of new schedules would keep it from firing. */
+  get #isOverdue(): boolean {
+    return this.#due.next <= Math.min(this.#plannedUs, this.#runtime.wallUs());
+  }
+
+  #fireDue(): void {
+    // If the clock has jumped, the old plan is wrong.
+    if (this.#clock.node.movedUs === this.#plannedAfterUs) void this.#work(() => this.#fire());
+    else this.#replan();
   }
 
   #replan(): void {
@@ -131,6 +144,7 @@ export class ScheduleKeeper {
     const fresh = this.#isPlanned ? this.#fresh : this.#allSchedules();
     this.#fresh = [];
     this.#isPlanned = true;
+    this.#plannedUs = this.#runtime.wallUs();
     for (const seq of fresh) if (!this.#isOver) await this.#planOne(seq);
   }
 
@@ -142,8 +156,8 @@ export class ScheduleKeeper {
   }
 
   async #planOne(seq: number): Promise<void> {
-    const message = await this.#reader.read(seq);
     const { schedules } = this.#state;
+    const message = schedules.has(seq) ? await this.#reader.read(seq) : undefined;
     if (message === undefined || !schedules.has(seq)) return;
     if (message === 'unavailable') {
       this.#retryLater(seq);
@@ -163,10 +177,12 @@ export class ScheduleKeeper {
 
   async #fire(): Promise<void> {
     const nowUs = this.#runtime.wallUs();
+    // A schedule that is not planned yet may be due before the later ones of the plan.
+    const untilUs = this.#fresh.length > 0 ? Math.min(this.#plannedUs, nowUs) : nowUs;
     const fired: number[] = [];
     const batch: ProducedMessage[] = [];
     let bytes = 0;
-    for (let tried = 0; this.#due.next <= nowUs && tried < MAX_FIRING && bytes < MAX_FIRING_BYTES; tried++) {
+    for (let tried = 0; this.#due.next <= untilUs && tried < MAX_FIRING && bytes < MAX_FIRING_BYTES; tried++) {
       const seq = this.#due.pop();
       if (!this.#state.schedules.has(seq)) continue;
       const product = await this.#productOf(seq);
