@@ -6,6 +6,7 @@
  * them is skipped, and only in the first pass of a repeated hour. Any other pattern follows the clock, so it keeps its
  * rhythm. Differs from the reference server, where all patterns follow the clock.
  */
+import { Cache } from '../../base/collections/cache.ts';
 import { DAY_MS, SECOND_MS } from '../../base/time/units.ts';
 import { firstChange, isKnownZone, zoneOffsetMs } from './time-zones.ts';
 
@@ -13,6 +14,8 @@ import { firstChange, isKnownZone, zoneOffsetMs } from './time-zones.ts';
 const HORIZON_MS = 5 * 366 * DAY_MS;
 /** No time zone sets its clocks back by more than this. */
 const MAX_SHIFT_MS = DAY_MS;
+const MAX_KEPT_PATTERNS = 256;
+const MAX_KEPT_PATTERN_LENGTH = 100;
 
 interface Range {
   readonly min: number;
@@ -47,8 +50,19 @@ export interface CronFields {
   readonly weekdays: Field;
 }
 
+/** Many schedules share a pattern, and each is parsed when it is checked, planned and fired. */
+const parsedPatterns = new Cache<string, CronFields>(MAX_KEPT_PATTERNS);
+
 /** Undefined if the text doesn't have six valid fields, or if they match no day of the year. */
 export function parseCron(text: string): CronFields | undefined {
+  const kept = parsedPatterns.get(text);
+  if (kept !== undefined) return kept;
+  const fields = parseFields(text);
+  if (fields !== undefined && text.length <= MAX_KEPT_PATTERN_LENGTH) parsedPatterns.set(text, fields);
+  return fields;
+}
+
+function parseFields(text: string): CronFields | undefined {
   const parts = text.split(/\s+/).filter((part) => part !== '');
   if (parts.length !== 6) return undefined;
   const seconds = parseField(parts[0]!, SECONDS);
