@@ -57,7 +57,8 @@ export interface SubscriptionFacts {
 type Connection = ReturnType<FrontEnd['connections']> extends Iterable<infer T> ? T : never;
 
 export function openConnection(connection: Connection): ConnectionFacts {
-  return connectionFacts(connection.report(), () => connectionSubscriptions(connection));
+  const report = connection.report();
+  return connectionFacts(report, () => subscriptionFacts(report, connection.subscriptionReports()));
 }
 
 export function connectionSubscriptions(connection: Connection): SubscriptionFacts[] {
