@@ -114,6 +114,22 @@ test('neither a follower that lacks a committed entry nor a learner gets a lease
   );
 });
 
+test('the leader of an idle group grants a lease only to a follower that asks twice in a short time', () => {
+  const cluster = group();
+  cluster.heartbeat('n1');
+  for (let context = 1; context <= 3; context++) {
+    cluster.step('n1', { kind: 'hibernate' });
+    cluster.run();
+    assert.ok(cluster.core('n1').hibernating);
+    cluster.advance(LEASE_GRANT_MS);
+    cluster.step('n1', { kind: 'readIndex', context });
+    cluster.run();
+    assert.equal(ask(cluster, 'n3'), undefined);
+  }
+  cluster.advance(1);
+  assert.ok(ask(cluster, 'n3'));
+});
+
 test('a holder whose disk has stalled can not renew its lease', () => {
   const cluster = group();
   assert.ok(ask(cluster, 'n3'));

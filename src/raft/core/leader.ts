@@ -48,6 +48,8 @@ export class Leader {
   /** Reads that arrived before the first entry was committed. */
   #earlyReads: number[] = [];
   #transfer: Transfer | undefined;
+  /** True if the group has hibernated, and only reads without a grant have happened since. */
+  #isIdle = false;
 
   constructor(member: MemberState, mandate: Mandate) {
     this.#member = member;
@@ -304,7 +306,6 @@ export class Leader {
   // --- Reads ---
 
   readIndex(context: number, effects: Effects): void {
-    this.wake(effects);
     if (!this.ready) {
       if (this.#earlyReads.length < MAX_WAITING_READS) this.#earlyReads.push(context);
       else effects.abortedReads.push(context);
@@ -315,11 +316,16 @@ export class Leader {
       effects.reads.push({ context, index: commitIndex });
     } else if (this.#rounds.waitingReads >= MAX_WAITING_READS) {
       effects.abortedReads.push(context);
-    } else if (this.#rounds.wait(context, commitIndex)) {
+    } else if (this.#rounds.wait(context, commitIndex) && !this.#replicator.hibernating) {
       this.#rounds.begin(now);
       this.#replicator.broadcast(effects);
       this.#settleRounds(effects);
     }
+    if (!this.#replicator.hibernating) return;
+    // Waking begins a round. It comes after the read, which it can therefore confirm.
+    this.wake(effects);
+    this.#isIdle = true;
+    this.#settleRounds(effects);
   }
 
   /** Determines which rounds a quorum has answered, and answers the reads that waited for them. */
@@ -341,7 +347,9 @@ export class Leader {
   followerReads(node: NodeId, wantsLease: boolean, effects: Effects): void {
     const progress = this.#peers.get(node);
     if (progress === undefined) return;
-    if (wantsLease && this.#mayGrant(node)) {
+    // A grant keeps the group awake for many heartbeats, which only a follower that reads repeatedly makes up for.
+    const isWorthwhile = !this.#isIdle || this.#member.now < progress.readsUntil;
+    if (wantsLease && isWorthwhile && this.#mayGrant(node)) {
       this.#grants.grant(node, this.#member.now);
       this.#member.grantedUntil = Math.max(this.#member.grantedUntil, this.#grants.endOf(node));
       // Heartbeats renew the leader's own lease, within which the next grant must lie.
@@ -512,12 +520,13 @@ export class Leader {
   /** Stops heartbeats after a last one that says so. The lease simply expires. */
   hibernate(effects: Effects): void {
     if (this.#replicator.hibernating || !this.canHibernate) return;
-    this.#replicator.hibernating = true;
+    this.#replicator.hibernating = this.#isIdle = true;
     effects.statusChanged = true;
     this.#replicator.broadcast(effects);
   }
 
   wake(effects: Effects): void {
+    this.#isIdle = false;
     if (!this.#replicator.hibernating) return;
     this.#replicator.hibernating = false;
     effects.statusChanged = true;

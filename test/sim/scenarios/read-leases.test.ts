@@ -80,7 +80,8 @@ class Bucket {
     const { world } = this.stage;
     await world.sleep(LEASE_GRANT_MS);
     const allHold = async (): Promise<boolean> => {
-      await Promise.all(followers.map((node) => this.get(node)));
+      // An idle group grants no lease for a single get.
+      for (let count = 0; count < 2; count++) await Promise.all(followers.map((node) => this.get(node)));
       return followers.every((node) => this.holdsLease(node));
     };
     await world.within(10_000, 'the followers hold leases', allHold, LEASE_GRANT_MS);
