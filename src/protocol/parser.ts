@@ -8,6 +8,7 @@
  * reused.
  */
 import { copyBytes } from '../base/bytes/byte-writing.ts';
+import { giveBackBuffer, isReusedLength, takeBuffer } from '../base/bytes/spare-buffers.ts';
 import { CR, LF, NO_BYTES } from './bytes.ts';
 import { lineArguments } from './control-line.ts';
 import { Message } from './message.ts';
@@ -210,7 +211,8 @@ export abstract class ProtocolParser {
     const taken = Math.min(this.#needed - this.#carried, chunk.length - at);
     this.#append(chunk, at, at + taken);
     if (this.#carried < this.#needed) return chunk.length;
-    if (this.#carry.length > LARGE_CARRY_BYTES) this.#message.immutableBuffer = this.#carry;
+    const isReused = this.#carry.length <= LARGE_CARRY_BYTES || isReusedLength(this.#carry.length);
+    if (!isReused) this.#message.immutableBuffer = this.#carry;
     if (this.#operation(this.#carry, 0, this.#carried) === FAILED) return FAILED;
     this.#releaseCarry();
     return at + taken;
@@ -222,6 +224,7 @@ export abstract class ProtocolParser {
       if (this.#needed > Math.max(size, ANNOUNCED_BYTES) && !this.#hasReservation) this.#announce(chunk, start);
       const larger = newCarry(Math.max(this.#carryBytesFor(size), size, INITIAL_CARRY_BYTES));
       this.#carry.copy(larger, 0, 0, this.#carried);
+      giveBackBuffer(this.#carry);
       this.#carry = larger;
     }
     copyBytes(this.#carry, this.#carried, chunk, start, end);
@@ -253,6 +256,7 @@ export abstract class ProtocolParser {
     this.#hasReservation = false;
     if (this.#carry.length <= KEPT_CARRY_BYTES) return;
     if (this.#carry.length <= LARGE_CARRY_BYTES) spareCarry = this.#carry;
+    else giveBackBuffer(this.#carry);
     this.#carry = NO_BYTES;
   }
 
@@ -328,7 +332,7 @@ function findLineFeed(buffer: Buffer, start: number, end: number): number {
 }
 
 function newCarry(bytes: number): Buffer {
-  if (bytes <= KEPT_CARRY_BYTES || bytes > spareCarry.length) return Buffer.allocUnsafeSlow(bytes);
+  if (bytes <= KEPT_CARRY_BYTES || bytes > spareCarry.length) return takeBuffer(bytes);
   const carry = spareCarry;
   spareCarry = NO_BYTES;
   return carry;

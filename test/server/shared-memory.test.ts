@@ -77,7 +77,7 @@ test('a paused parser keeps its input although the read buffer is overwritten', 
 });
 
 /** Passes `input` to a subscriber that takes headers and to one that doesn't. Returns what each transport was given. */
-async function deliver(input: string): Promise<{ text: string; memories: ArrayBufferLike[] }[]> {
+async function deliver(input: string, isShared = false): Promise<{ text: string; memories: ArrayBufferLike[] }[]> {
   const subscribers = [true, false].map((withHeaders) => {
     const seen = { text: '', memories: [] as ArrayBufferLike[] };
     const transport = new Writable({
@@ -89,7 +89,8 @@ async function deliver(input: string): Promise<{ text: string; memories: ArrayBu
     });
     return { seen, withHeaders, writer: new ProtocolWriter(transport, { pool: new ChunkPool(), nowMs: () => 0 }) };
   });
-  const parser = parserFor((message) => {
+  const parser = parserFor((parsed) => {
+    const message = isShared ? parsed.shareable() : parsed;
     for (const { writer, withHeaders } of subscribers) writer.message(Buffer.from('1'), message, withHeaders);
   });
   feedThroughOneBuffer(parser, input, 65_536);
@@ -108,7 +109,29 @@ test('messages of all sizes reach subscribers unchanged although the read buffer
   assert.ok(plain!.text === payloads.map((each) => `MSG a 1 r ${each.length}\r\n${each}\r\n`).join(''));
 });
 
-test('all subscribers of a large message are sent the same memory', async () => {
-  const [first, second] = await deliver(`PUB a 500000\r\n${'x'.repeat(500_000)}\r\n`);
-  assert.ok(first!.memories.some((memory) => memory.byteLength > 500_000 && second!.memories.includes(memory)));
+test('the memory of a large message is reused, but not while a transport still has to write it', () => {
+  const written: Buffer[] = [];
+  const pool = new ChunkPool();
+  const transport = (): Writable =>
+    new Writable({
+      write(chunk: Buffer) {
+        written.push(chunk);
+      },
+    });
+  const inputs = new Set<ArrayBufferLike>();
+  const parser = parserFor((message) => {
+    inputs.add(message.buffer.buffer);
+    const writer = new ProtocolWriter(transport(), { pool, nowMs: () => 0 });
+    writer.message(Buffer.from('1'), message, false);
+    writer.flush();
+  });
+  const payloads = ['a', 'b', 'c'].map((letter) => letter.repeat(300_000));
+  for (const payload of payloads) feedThroughOneBuffer(parser, `PUB a 300000\r\n${payload}\r\n`, 65_536);
+  assert.equal(inputs.size, 1);
+  assert.ok(written.join('') === payloads.map((payload) => `MSG a 1 300000\r\n${payload}\r\n`).join(''));
+});
+
+test('all subscribers of a shareable message are sent the same memory', async () => {
+  const [first, second] = await deliver(`PUB a 500000\r\n${'x'.repeat(500_000)}\r\n`, true);
+  assert.ok(first!.memories.some((memory) => memory.byteLength >= 500_000 && second!.memories.includes(memory)));
 });
