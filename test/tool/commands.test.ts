@@ -7,7 +7,7 @@ import type { Command, CommandGroup } from '../../src/tool/command.ts';
 import { COMMANDS } from '../../src/tool/commands.ts';
 import { COMMON_OPTIONS, type CommonOptions } from '../../src/tool/connection/index.ts';
 import { Context, type ProcessIo } from '../../src/tool/context.ts';
-import { ToolError } from '../../src/tool/failure.ts';
+import { ToolError, UsageError } from '../../src/tool/failure.ts';
 import { commandHelp } from '../../src/tool/help.ts';
 import { runTool } from '../../src/tool/index.ts';
 import { fill } from '../../src/tool/messages/template.ts';
@@ -57,6 +57,36 @@ describe('commands', () => {
           example,
         );
       }
+    }
+  });
+
+  test('no option or argument that narrows a command accepts an empty value', async () => {
+    const narrows = /\bonly\b(?! the| its)|subjects that it may|\(default: all\)/i;
+    let checked = 0;
+    for (const { path, command } of await allCommands()) {
+      for (const [key, { kind, help, placeholder, read }] of Object.entries(command.parameters)) {
+        const isNarrowing =
+          help.startsWith('Only ') || narrows.test(help) || (kind === 'argument' && placeholder === 'DIRECTORY');
+        if (kind === 'switch' || !isNarrowing) continue;
+        assert.throws(() => read(['']), UsageError, `${path.join(' ')}: ${key}`);
+        checked += 1;
+      }
+    }
+    assert.ok(checked > 80, `${checked} parameters`);
+  });
+
+  test('an empty selection is refused before the command connects', async () => {
+    for (const line of [
+      'stream purge S --subject "" --force',
+      'stream purge S --subject= --force',
+      'stream purge S --before 0 --force',
+      'stream rm S --server "" --force',
+      'consumer redrive S C --sequence ,',
+      'mqtt sessions rm --prefix "" --force',
+    ]) {
+      const { code, stderr } = await run(...shellWords(line));
+      assert.equal(code, 2, line);
+      assert.match(stderr, /^millrace: --[a-z]+: (the value can not be empty|0 is less than 1)/, line);
     }
   });
 

@@ -1,10 +1,20 @@
 /** The `auth` commands that create an operator, accounts and users. */
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { argument, bytes, duration, limit, list, nameArgument, text, withDefault } from '../parameters/index.ts';
+import {
+  argument,
+  bytes,
+  duration,
+  limit,
+  list,
+  nameArgument,
+  nonEmpty,
+  text,
+  withDefault,
+} from '../parameters/index.ts';
 import { OperatorFiles, SYSTEM_ACCOUNT, type SigningIdentity } from './operator-files.ts';
 
-const DIRECTORY = argument('DIRECTORY', 'Directory with the operator, its accounts and credentials');
+const DIRECTORY = nonEmpty(argument('DIRECTORY', 'Directory with the operator, its accounts and credentials'));
 const ACCOUNT = nameArgument('ACCOUNT', 'Name of the account');
 
 /** Limits of an account without options. */
@@ -120,10 +130,10 @@ export const ADD_USER = command({
     directory: DIRECTORY,
     account: ACCOUNT,
     name: nameArgument('USER', 'Name of the user'),
-    allowPub: list('Subjects that it may publish to', subject),
-    allowSub: list('Subjects that it may listen on', subject),
-    denyPub: list('Subjects that it may not publish to', subject),
-    denySub: list('Subjects that it may not listen on', subject),
+    allowPub: nonEmpty(list('Subjects that it may publish to', subject)),
+    allowSub: nonEmpty(list('Subjects that it may listen on', subject)),
+    denyPub: nonEmpty(list('Subjects that it may not publish to', subject)),
+    denySub: nonEmpty(list('Subjects that it may not listen on', subject)),
     expires: duration('How long the credentials are valid (default: unlimited)'),
   },
   examples: ['auth user ./auth SHOP anna', 'auth user ./auth SHOP mail --allow-sub "orders.>" --expires 90d'],

@@ -5,7 +5,7 @@ import { keepBackupsPrivate } from '../../base/platform/private-files.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { AdvisedError, ToolError } from '../failure.ts';
-import { argument, flag, type Input } from '../parameters/index.ts';
+import { argument, flag, nonEmpty, type Input } from '../parameters/index.ts';
 import { uncoveredAccounts } from './account-coverage.ts';
 import { directoryOf, hasMadeTop, layoutOf, type Layout } from './account-directories.ts';
 import { checkAccount, MAP_ACCOUNT, mappedAccount, ownerOf, type AccountMap } from './account-names.ts';
@@ -20,7 +20,7 @@ import { Report } from './stream-outcomes.ts';
 import { METRICS_FILE, withSuccessMetric } from './success-metric.ts';
 
 const BACKUP_PARAMETERS = {
-  directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
+  directory: nonEmpty(argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist')),
   check: flag('Let the server verify all messages first'),
   keep: KEEP,
   readAll: READ_ALL,

@@ -8,7 +8,7 @@ import { passOnSharing } from '../../base/platform/private-files.ts';
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { AdvisedError, describe, isVolumeFull, ToolError } from '../failure.ts';
-import { argument, flag } from '../parameters/index.ts';
+import { argument, flag, nonEmpty } from '../parameters/index.ts';
 import { formatBytes, formatCountOf } from '../units.ts';
 import { accountOf, checkAccount, MAP_ACCOUNT, ownerOfChains } from './account-names.ts';
 import { chainsOf, finishRenames, retireCommand, succeed } from './chains.ts';
@@ -43,7 +43,7 @@ export const BACKUP = command({
   summary: 'Back up a stream to a directory',
   parameters: {
     stream: NAME,
-    directory: argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist'),
+    directory: nonEmpty(argument('DIRECTORY', 'Directory of the backup; it is created if it does not exist')),
     consumers: flag('Include consumers with their positions'),
     check: flag('Let the server verify all messages first'),
     incremental: flag('Add new messages to the backup in the directory'),

@@ -3,7 +3,19 @@ import type { KvOptions } from '@nats-io/kv';
 import type { StreamConfig } from '@nats-io/jetstream';
 import { given } from '../config-file.ts';
 import { UsageError } from '../failure.ts';
-import { bytes, choice, count, duration, flag, list, pairs, text, toggle, type Input } from '../parameters/index.ts';
+import {
+  bytes,
+  choice,
+  count,
+  duration,
+  flag,
+  list,
+  nonEmpty,
+  pairs,
+  text,
+  toggle,
+  type Input,
+} from '../parameters/index.ts';
 import { PLACEMENT_OPTIONS, UNASKED } from '../streams/config-options.ts';
 import { changedMetadata, READS } from '../streams/settings.ts';
 import { placementOf } from '../streams/stream-config.ts';
@@ -24,7 +36,7 @@ export const BUCKET_OPTIONS = {
   direct: toggle('Allow reads from every replica (default: on)'),
   reads: READS,
   ...PLACEMENT_OPTIONS,
-  republishSource: text('Republish new values of keys that match this', { placeholder: 'SUBJECT' }),
+  republishSource: nonEmpty(text('Republish new values of keys that match this', { placeholder: 'SUBJECT' })),
   republishDestination: text('... to this subject', { placeholder: 'SUBJECT' }),
   republishHeaders: flag('Republish without the values'),
   metadata: pairs('Metadata to store with it', '='),

@@ -4,7 +4,7 @@ import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
-import { bucketArgument, duration, flag, manyArguments, optional, withDefault } from '../parameters/index.ts';
+import { bucketArgument, duration, flag, manyArguments, nonEmpty, optional, withDefault } from '../parameters/index.ts';
 import { editStream } from '../streams/configure.ts';
 import { formatBytes, formatCount, formatCountOf, formatTime } from '../units.ts';
 import { BUCKET, bucketInfo, bucketName, findBucket, FORCE, listBuckets, openBucket } from './bucket.ts';
@@ -65,7 +65,7 @@ export const LS = command({
   summary: 'List buckets, or the keys of one',
   parameters: {
     bucket: optional(bucketArgument('BUCKET', 'List the keys of this bucket')),
-    filters: manyArguments('FILTER', 'Only keys that match one of these, such as "user.*"'),
+    filters: nonEmpty(manyArguments('FILTER', 'Only keys that match one of these, such as "user.*"')),
     names: flag('Print only the names of the buckets', { short: 'n' }),
     verbose: flag('For keys, also print revision, time and the beginning of the value', {
       short: 'v',

@@ -5,7 +5,7 @@ import { onInterruption, type Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { stopAfter } from '../messages/stop-after.ts';
 import { type Column, asText, harmlessLine, type Output } from '../output/index.ts';
-import { argument, count, flag, manyArguments, optional } from '../parameters/index.ts';
+import { argument, count, flag, manyArguments, nonEmpty, optional } from '../parameters/index.ts';
 import { formatTime } from '../units.ts';
 import { BUCKET, KEY, openBucket } from './bucket.ts';
 
@@ -32,7 +32,7 @@ export const KEYS = command({
   summary: 'List the keys of a bucket',
   parameters: {
     bucket: BUCKET,
-    filters: manyArguments('FILTER', 'Only keys that match one of these, such as "user.*"'),
+    filters: nonEmpty(manyArguments('FILTER', 'Only keys that match one of these, such as "user.*"')),
   },
   examples: ['kv keys settings', 'kv keys settings "user.>"'],
   run: async ({ bucket, filters }, context) => {
@@ -87,7 +87,10 @@ function rowOf(entry: KvEntry): HistoryRow {
 
 export const HISTORY = command({
   summary: 'List the current and earlier values of keys',
-  parameters: { bucket: BUCKET, key: optional(argument('KEY', 'Key, or a pattern such as "user.*" (default: all)')) },
+  parameters: {
+    bucket: BUCKET,
+    key: optional(nonEmpty(argument('KEY', 'Key, or a pattern such as "user.*" (default: all)'))),
+  },
   examples: ['kv history settings theme', 'kv history settings --json'],
   run: async ({ bucket, key }, context) => {
     const kv = await openBucket(context, bucket);
@@ -111,7 +114,7 @@ export const WATCH = command({
   details: 'Runs until Ctrl-C unless --count is given.',
   parameters: {
     bucket: BUCKET,
-    keys: manyArguments('KEY', 'Keys to watch, such as "user.*" (default: all)'),
+    keys: nonEmpty(manyArguments('KEY', 'Keys to watch, such as "user.*" (default: all)')),
     history: flag('Start with all stored values, not only the current ones'),
     updatesOnly: flag('Start with the next change'),
     fromRevision: count('Start at this revision', { placeholder: 'REVISION' }),

@@ -1,14 +1,16 @@
 /** The options that every command has: server, login, TLS and output. */
-import { duration, flag, list, text, toggle, type Input, type Parameter } from '../parameters/index.ts';
+import { duration, flag, list, nonEmpty, text, toggle, type Input, type Parameter } from '../parameters/index.ts';
 
 const file = (help: string, also: string): Parameter<string | undefined> =>
   text(help, { placeholder: 'FILE', also: [also] });
 
 export const COMMON_OPTIONS = {
-  server: list('Server to connect to; several are tried in order ($MILLRACE_URL, $NATS_URL, nats://127.0.0.1:4222)', {
-    short: 's',
-    placeholder: 'URL',
-  }),
+  server: nonEmpty(
+    list('Server to connect to; several are tried in order ($MILLRACE_URL, $NATS_URL, nats://127.0.0.1:4222)', {
+      short: 's',
+      placeholder: 'URL',
+    }),
+  ),
   context: text('Saved context to use ($NATS_CONTEXT, the selected context)', { placeholder: 'NAME' }),
   noContext: flag('Use no saved context'),
   user: text('User name ($NATS_USER)', { placeholder: 'NAME' }),

@@ -3,12 +3,13 @@ import { UNASKED } from '../streams/config-options.ts';
 import {
   bytes,
   choice,
-  duration,
   count,
+  duration,
   flag,
   integer,
   limit,
   list,
+  nonEmpty,
   pairs,
   text,
   toggle,
@@ -22,7 +23,7 @@ export const CONSUMER_CONFIG_OPTIONS = {
   deliver: text('First message: all, last, new, last-per-subject, a sequence, a time, or an age such as 1h', {
     placeholder: 'START',
   }),
-  filter: list('Only messages of these subjects', { placeholder: 'SUBJECT' }),
+  filter: nonEmpty(list('Only messages of these subjects', { placeholder: 'SUBJECT' })),
   ack: choice('Acknowledgements (default: explicit)', ['explicit', 'all', 'none', 'flow_control']),
   ackWait: duration('Redeliver a message that is not acknowledged within this time', { also: ['wait'] }),
   maxDeliver: limit('Most deliveries of a message; -1 for no limit'),

@@ -2,7 +2,17 @@
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
-import { count, duration, flag, integer, nameArgument, optional, text, type Input } from '../parameters/index.ts';
+import {
+  count,
+  duration,
+  flag,
+  integer,
+  nameArgument,
+  nonEmpty,
+  optional,
+  text,
+  type Input,
+} from '../parameters/index.ts';
 import { isPinned, lastActive } from './activity.ts';
 import { REPORT_COLUMNS } from './list-and-info.ts';
 import type { Context } from '../context.ts';
@@ -18,7 +28,7 @@ const CRITERIA = {
   idle: duration('Only consumers without a delivery for this time'),
   created: duration('Only consumers older than this'),
   replicas: count('Only consumers with at most this many replicas', { short: 'r' }),
-  leader: text('Only consumers whose leader is this server', { placeholder: 'NAME' }),
+  leader: nonEmpty(text('Only consumers whose leader is this server', { placeholder: 'NAME' })),
   pinned: flag('Only consumers with a pinned client in each priority group'),
 } as const;
 

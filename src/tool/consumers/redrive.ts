@@ -2,7 +2,7 @@
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
-import { checkSubject, choice, count, flag, list, text, time, type Input } from '../parameters/index.ts';
+import { checkSubject, choice, count, flag, list, nonEmpty, text, time, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatCountOf } from '../units.ts';
 import { NAME, STREAM } from './configure.ts';
@@ -10,15 +10,21 @@ import { NAME, STREAM } from './configure.ts';
 const PARAMETERS = {
   stream: STREAM,
   consumer: NAME,
-  subject: text('Only messages of this original subject, which may have wildcards', { placeholder: 'SUBJECT' }),
-  sequence: list('Only the messages that had these sequences in STREAM', { placeholder: 'SEQ', also: ['seq'] }),
+  subject: nonEmpty(
+    text('Only messages of this original subject, which may have wildcards', { placeholder: 'SUBJECT' }),
+  ),
+  sequence: nonEmpty(
+    list('Only the messages that had these sequences in STREAM', { placeholder: 'SEQ', also: ['seq'] }),
+  ),
   reason: choice('Only messages that died for this reason', ['max_deliver', 'term', 'expired']),
   since: time('Only messages that died since this time, or since this long ago'),
   count: count('At most this many, oldest first', { also: ['limit'] }),
-  from: text("Stream with the dead letters (default: those of the consumer's --dead-letter)", {
-    placeholder: 'STREAM',
-  }),
-  to: text('Publish on this subject of STREAM instead of the original one', { placeholder: 'SUBJECT' }),
+  from: nonEmpty(
+    text("Stream with the dead letters (default: those of the consumer's --dead-letter)", {
+      placeholder: 'STREAM',
+    }),
+  ),
+  to: nonEmpty(text('Publish on this subject of STREAM instead of the original one', { placeholder: 'SUBJECT' })),
   dryRun: flag('Only count the dead letters'),
 } as const;
 

@@ -4,14 +4,16 @@
  */
 import type { Context } from '../context.ts';
 import { UsageError } from '../failure.ts';
-import { text } from '../parameters/index.ts';
+import { nonEmpty, text } from '../parameters/index.ts';
 import { compile } from './compiler.ts';
 import { kindOf } from './operators.ts';
 import { withFieldNames } from './field-names.ts';
 
-export const EXPRESSION = text('Only those for which this expression is true, such as "state.messages > 1000"', {
-  placeholder: 'EXPRESSION',
-});
+export const EXPRESSION = nonEmpty(
+  text('Only those for which this expression is true, such as "state.messages > 1000"', {
+    placeholder: 'EXPRESSION',
+  }),
+);
 
 export const EXPRESSION_HELP = `--expression is a question about the document that "info --json" prints: config, state and info (all of it) stand for its parts.
   state.messages > 10 and config.storage == "file"

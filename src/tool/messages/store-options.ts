@@ -1,17 +1,17 @@
 /** The options of `pub` for publishing to streams. Each becomes a header of the message. */
 import { UsageError } from '../failure.ts';
-import { duration, integer, text, type Input } from '../parameters/index.ts';
+import { duration, integer, nonEmpty, text, type Input } from '../parameters/index.ts';
 import { formatGoDuration, parseFutureTime } from '../units.ts';
 
 const subject = { placeholder: 'SUBJECT' } as const;
 
 export const STORE_OPTIONS = {
-  msgId: text('Id for deduplication: the stream stores only one message with it', { placeholder: 'NAME' }),
+  msgId: nonEmpty(text('Id for deduplication: the stream stores only one message with it', { placeholder: 'NAME' })),
   ttl: duration('Remove the message after this time'),
-  expectStream: text('Store it only if this is the stream', { placeholder: 'STREAM' }),
+  expectStream: nonEmpty(text('Store it only if this is the stream', { placeholder: 'STREAM' })),
   expectLastSequence: integer('Store it only if this is the last sequence of the stream'),
   expectLastSubjectSequence: integer('Store it only if this is the last sequence of its subject; 0 if it has none'),
-  expectLastMsgId: text('Store it only if the last message has this --msg-id', { placeholder: 'NAME' }),
+  expectLastMsgId: nonEmpty(text('Store it only if the last message has this --msg-id', { placeholder: 'NAME' })),
   schedule: text('Publish it later: after a duration, at a time, "@every 1h", or as in cron "0 30 8 * * *"', {
     placeholder: 'WHEN',
     also: ['schedule-after', 'schedule-at', 'schedule-cron'],

@@ -9,7 +9,7 @@ import { command, group } from '../command.ts';
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError, UsageError } from '../failure.ts';
 import { type Column, harmlessLine } from '../output/index.ts';
-import { argument, duration, flag, manyArguments, text } from '../parameters/index.ts';
+import { argument, duration, flag, manyArguments, nonEmpty, text } from '../parameters/index.ts';
 import { formatAge, formatCount, formatCountOf, formatTime } from '../units.ts';
 
 const NOT_FOUND = 404;
@@ -39,7 +39,7 @@ function noSession(ids: readonly string[]): ToolError {
 }
 
 const SELECTION = {
-  prefix: text('Only sessions whose client id begins like this'),
+  prefix: nonEmpty(text('Only sessions whose client id begins like this')),
   absentFor: duration('Only sessions whose client has been away for at least this long'),
 } as const;
 

@@ -14,6 +14,7 @@ export {
   choice,
   flag,
   list,
+  nonEmpty,
   pairs,
   text,
   toggle,

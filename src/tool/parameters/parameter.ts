@@ -100,6 +100,20 @@ export function pairs(
   return { kind: 'option', help: `${help} (repeatable)`, placeholder, ...looks, read };
 }
 
+/**
+ * Refuses an empty value. Use it for every parameter that narrows what a command does: an unset variable in a script
+ * would otherwise select everything.
+ */
+export function nonEmpty<T>(parameter: Parameter<T>): Parameter<T> {
+  const read = (texts: readonly string[]): T => {
+    const value = parameter.read(texts);
+    const isOnlyCommas = texts.length > 0 && Array.isArray(value) && value.length === 0;
+    if (texts.includes('') || isOnlyCommas) throw new UsageError('the value can not be empty');
+    return value;
+  };
+  return { ...parameter, read };
+}
+
 /** Adds a default value to an option. */
 export function withDefault<T>(option: Parameter<T | undefined>, value: T, shown = String(value)): Parameter<T> {
   const help = `${option.help} (default: ${shown})`;

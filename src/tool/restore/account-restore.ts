@@ -2,7 +2,7 @@
 import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { AdvisedError, describe, ToolError, UsageError } from '../failure.ts';
-import { argument, flag, list, type Input } from '../parameters/index.ts';
+import { argument, flag, list, nonEmpty, type Input } from '../parameters/index.ts';
 import { layoutOf } from '../backup/account-directories.ts';
 import { accountsIn, checkOwnRestore, checkRestore, isOffline, mappedAccount } from '../backup/account-names.ts';
 import { Logins, LOGINS } from '../backup/logins.ts';
@@ -18,9 +18,9 @@ import { Report } from '../backup/stream-outcomes.ts';
 const unsplit = (names: readonly string[]): readonly string[] => names;
 
 const PARAMETERS = {
-  directory: argument('DIRECTORY', 'Directory with the backup'),
-  account: { ...list('Restore only this account of the backup', { placeholder: 'ACCOUNT' }), read: unsplit },
-  stream: { ...list('Restore only this stream', { placeholder: 'STREAM' }), read: unsplit },
+  directory: nonEmpty(argument('DIRECTORY', 'Directory with the backup')),
+  account: nonEmpty({ ...list('Restore only this account of the backup', { placeholder: 'ACCOUNT' }), read: unsplit }),
+  stream: nonEmpty({ ...list('Restore only this stream', { placeholder: 'STREAM' }), read: unsplit }),
   partial: flag('Take the last backup of each stream, even if its run is unfinished or has failed'),
   logins: LOGINS,
   ...RESTORE_OPTIONS,

@@ -5,7 +5,7 @@ import { command } from '../command.ts';
 import { readConfigFile } from '../config-file.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
-import { argument, count, flag, list, text, time } from '../parameters/index.ts';
+import { argument, count, flag, list, nonEmpty, text, time } from '../parameters/index.ts';
 import { formatCountOf } from '../units.ts';
 import { accountsIn, checkOwnRestore, MAP_ACCOUNT, ownerOfChains } from '../backup/account-names.ts';
 import { chainsOf, timeOf } from '../backup/chains.ts';
@@ -30,7 +30,7 @@ export const RESTORE_OPTIONS = {
 export const RESTORE = command({
   summary: 'Create a stream from a backup',
   parameters: {
-    directory: argument('DIRECTORY', 'Directory with the backup'),
+    directory: nonEmpty(argument('DIRECTORY', 'Directory with the backup')),
     name: text('New name of the stream; KV_NAME or OBJ_NAME renames a bucket', { placeholder: 'STREAM' }),
     subjects: list('New subjects of the stream', { placeholder: 'SUBJECT' }),
     replicas: count('Number of servers with a copy', { short: 'r' }),

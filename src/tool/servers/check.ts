@@ -5,7 +5,7 @@ import type { ApiClient, PartialList } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { describe, ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
-import { integer, text, withDefault, type Input } from '../parameters/index.ts';
+import { integer, nonEmpty, text, withDefault, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatBytes, formatCount, formatCountOf, formatDuration } from '../units.ts';
 
@@ -35,7 +35,7 @@ const CHECK_COLUMNS: readonly Column<Check>[] = [
 ];
 
 const LIMITS = {
-  stream: text('Check only this stream', { placeholder: 'STREAM' }),
+  stream: nonEmpty(text('Check only this stream', { placeholder: 'STREAM' })),
   maxLag: withDefault(integer('Largest allowed lag of a replica, mirror or source, in messages'), 1000),
   maxPending: integer('Also check consumers: most unprocessed messages'),
   maxAckPending: integer('Also check consumers: most outstanding acks'),

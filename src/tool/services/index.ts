@@ -7,7 +7,7 @@ import { command, group } from '../command.ts';
 import type { Context } from '../context.ts';
 import { isNoResponders, ToolError } from '../failure.ts';
 import { harmlessLine, type Column } from '../output/index.ts';
-import { argument, nameArgument, optional } from '../parameters/index.ts';
+import { argument, nameArgument, nonEmpty, optional } from '../parameters/index.ts';
 import { SERVICES_SILENCE_MS } from '../time-limits.ts';
 import { formatCount, formatDuration } from '../units.ts';
 import { SERVE } from './serve.ts';
@@ -69,7 +69,7 @@ async function ask<T extends Instance>(context: Context, question: Question, ...
 
 const WHICH = {
   name: optional(nameArgument('SERVICE', 'Name of the service (default: all)')),
-  id: optional(argument('ID', 'Id of one instance')),
+  id: optional(nonEmpty(argument('ID', 'Id of one instance'))),
 } as const;
 
 const named = ({ name, id }: { readonly name?: string | undefined; readonly id?: string | undefined }): string[] =>

@@ -4,20 +4,20 @@ import { command } from '../command.ts';
 import type { Context } from '../context.ts';
 import { EXPRESSION, EXPRESSION_HELP, Question } from '../expressions/index.ts';
 import { UsageError } from '../failure.ts';
-import { count, duration, flag, integer, text, type Input } from '../parameters/index.ts';
+import { count, duration, flag, integer, nonEmpty, text, type Input } from '../parameters/index.ts';
 import { LIST_COLUMNS } from './list-and-info.ts';
 
 const CRITERIA = {
-  name: text('Only streams whose name matches this regular expression', { placeholder: 'PATTERN' }),
-  subject: text('Only streams that store this subject', { placeholder: 'SUBJECT' }),
+  name: nonEmpty(text('Only streams whose name matches this regular expression', { placeholder: 'PATTERN' })),
+  subject: nonEmpty(text('Only streams that store this subject', { placeholder: 'SUBJECT' })),
   empty: flag('Only streams without messages'),
   idle: duration('Only streams without a new message for this time'),
   created: duration('Only streams older than this'),
   consumers: integer('Only streams with at most this many consumers'),
   replicas: count('Only streams with this number of replicas', { short: 'r' }),
-  leader: text('Only streams whose leader is this server', { placeholder: 'NAME' }),
-  serverName: text('Only streams with a replica on this server', { placeholder: 'NAME' }),
-  cluster: text('Only streams of this cluster', { placeholder: 'NAME' }),
+  leader: nonEmpty(text('Only streams whose leader is this server', { placeholder: 'NAME' })),
+  serverName: nonEmpty(text('Only streams with a replica on this server', { placeholder: 'NAME' })),
+  cluster: nonEmpty(text('Only streams of this cluster', { placeholder: 'NAME' })),
   sourced: flag('Only streams with sources'),
   mirrored: flag('Only mirrors'),
   sealed: flag('Only sealed streams'),

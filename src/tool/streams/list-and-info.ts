@@ -2,7 +2,7 @@
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import type { Column, Output } from '../output/index.ts';
-import { argument, choice, flag, optional, text } from '../parameters/index.ts';
+import { argument, choice, flag, nonEmpty, optional, text } from '../parameters/index.ts';
 import { formatAge, formatBytes, formatCount, formatTime } from '../units.ts';
 import { NAME, streamInfo } from './configure.ts';
 import { streamText } from './info-text.ts';
@@ -45,7 +45,7 @@ function lastMessage({ state }: StreamInfo): string {
 export const LS = command({
   summary: 'List streams',
   parameters: {
-    subject: text('Only streams that store this subject', { placeholder: 'SUBJECT' }),
+    subject: nonEmpty(text('Only streams that store this subject', { placeholder: 'SUBJECT' })),
     names: flag('Print only their names', { short: 'n' }),
     verbose: flag('Also show storage, consumers and replicas', { short: 'v' }),
     all: flag('No effect: streams of buckets are always listed', { short: 'a' }),
@@ -104,8 +104,8 @@ type Order = keyof typeof ORDERS;
 export const REPORT = command({
   summary: 'Compare messages, consumers and replicas of all streams',
   parameters: {
-    subject: text('Only streams that store this subject', { placeholder: 'SUBJECT' }),
-    cluster: text('Only streams of this cluster', { placeholder: 'NAME' }),
+    subject: nonEmpty(text('Only streams that store this subject', { placeholder: 'SUBJECT' })),
+    cluster: nonEmpty(text('Only streams of this cluster', { placeholder: 'NAME' })),
     sort: choice('Order of the rows (default: name)', ['name', 'messages', 'bytes', 'consumers', 'storage']),
     consumers: flag('Short for --sort consumers', { short: 'o' }),
     messages: flag('Short for --sort messages', { short: 'm' }),
@@ -153,8 +153,8 @@ export const SUBJECTS = command({
   summary: 'List the subjects of a stream with their number of messages',
   parameters: {
     stream: NAME,
-    only: optional(argument('SUBJECT', 'Only subjects that match this')),
-    filter: text('Only subjects that match this', { placeholder: 'SUBJECT' }),
+    only: optional(nonEmpty(argument('SUBJECT', 'Only subjects that match this'))),
+    filter: nonEmpty(text('Only subjects that match this', { placeholder: 'SUBJECT' })),
     sort: choice(
       'Order of the rows (default: name)',
       ['name', 'messages'],

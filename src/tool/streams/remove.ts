@@ -1,7 +1,7 @@
 /** The commands that empty and delete streams. */
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { count, flag, integer, text } from '../parameters/index.ts';
+import { count, flag, integer, nonEmpty, text } from '../parameters/index.ts';
 import { formatCountOf } from '../units.ts';
 import { FORCE, NAME } from './configure.ts';
 
@@ -26,7 +26,7 @@ export const PURGE = command({
   summary: 'Remove all messages of a stream, or some of them',
   parameters: {
     stream: NAME,
-    subject: text('Only messages of these subjects', { placeholder: 'SUBJECT' }),
+    subject: nonEmpty(text('Only messages of these subjects', { placeholder: 'SUBJECT' })),
     before: count('Only messages before this sequence', { placeholder: 'SEQ', also: ['seq'] }),
     keep: integer('Keep this number of the newest messages'),
     force: FORCE,

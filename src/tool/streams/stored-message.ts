@@ -3,7 +3,17 @@ import { command } from '../command.ts';
 import { ApiRefusal, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
 import type { PrintedMessage } from '../output/index.ts';
-import { argument, flag, numberArgument, optional, parseInteger, text, time, toggle } from '../parameters/index.ts';
+import {
+  argument,
+  flag,
+  nonEmpty,
+  numberArgument,
+  optional,
+  parseInteger,
+  text,
+  time,
+  toggle,
+} from '../parameters/index.ts';
 import { FORCE, NAME } from './configure.ts';
 
 /** The codes with which a stream in memory, and one in files, says that it lacks a sequence. */
@@ -28,9 +38,11 @@ export const GET = command({
     seq: optional(numberArgument('SEQ', 'Sequence of the message')),
     last: flag('The last message'),
     lastFor: text('The last message of this subject', { short: 'S', placeholder: 'SUBJECT' }),
-    subject: text('With --last the last message of this subject, otherwise the next one from SEQ on', {
-      placeholder: 'SUBJECT',
-    }),
+    subject: nonEmpty(
+      text('With --last the last message of this subject, otherwise the next one from SEQ on', {
+        placeholder: 'SUBJECT',
+      }),
+    ),
     since: time('The first message since this time, or since this long ago'),
     ...MESSAGE_FORM,
   },

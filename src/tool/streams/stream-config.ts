@@ -89,6 +89,7 @@ function origins(input: StreamConfigInput): StreamDocument {
 
 function sourceOf(text: string): StreamSource {
   const [name, filter] = text.split(':', 2);
+  if (filter === '') throw new UsageError(`--source: the subject in "${text}" can not be empty`);
   return filter === undefined ? { name: name! } : { name: name!, filter_subject: filter };
 }
 

@@ -4,7 +4,7 @@ import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { apiCode, MESSAGE_NOT_FOUND, UsageError } from '../failure.ts';
 import { MESSAGE_FORM, printerOf } from '../message-form.ts';
-import { count, numberArgument, optional, text, time } from '../parameters/index.ts';
+import { count, nonEmpty, numberArgument, optional, text, time } from '../parameters/index.ts';
 import { NAME, streamInfo } from './configure.ts';
 import { shownMessage, type MessageGetAnswer } from './stored-message.ts';
 
@@ -18,7 +18,7 @@ export const VIEW = command({
     size: optional(numberArgument('SIZE', `Messages of a page (default: ${PAGE})`)),
     startSequence: count('Start at this sequence', { also: ['id', 'start-seq'] }),
     since: time('Start at this time, or this long ago'),
-    subject: text('Only messages of this subject', { placeholder: 'SUBJECT' }),
+    subject: nonEmpty(text('Only messages of this subject', { placeholder: 'SUBJECT' })),
     ...MESSAGE_FORM,
   },
   examples: ['stream view ORDERS', 'stream view ORDERS 50 --since 1h', 'stream view ORDERS --subject "orders.eu.>"'],

@@ -1,6 +1,6 @@
 /** The command `server check kv`, which checks the number of values in a bucket, and that a key exists. */
 import { bucketInfo, openBucket } from '../../buckets/bucket.ts';
-import { bucketArgument, integer, optional, text } from '../../parameters/index.ts';
+import { bucketArgument, integer, nonEmpty, optional, text } from '../../parameters/index.ts';
 import { formatCountOf } from '../../units.ts';
 import { checkCommand } from './check-command.ts';
 import { chosenName } from './chosen-name.ts';
@@ -14,7 +14,7 @@ export const KV = checkCommand({
     bucket: text('The same', { placeholder: 'BUCKET' }),
     valuesWarn: integer('Warning with fewer values'),
     valuesCritical: integer('Critical with fewer values'),
-    key: text('Critical unless this key has a value', { placeholder: 'KEY' }),
+    key: nonEmpty(text('Critical unless this key has a value', { placeholder: 'KEY' })),
   },
   examples: ['server check kv settings --key theme', 'server check kv settings --values-critical 1'],
   item: (input) => chosenName(input.name, input.bucket, 'BUCKET'),

@@ -1,6 +1,6 @@
 /** The command `server check message`, which checks the age and content of the last message of a subject. */
 import { UsageError } from '../../failure.ts';
-import { duration, flag, nameArgument, optional, text, withDefault } from '../../parameters/index.ts';
+import { duration, flag, nameArgument, nonEmpty, optional, text, withDefault } from '../../parameters/index.ts';
 import type { MessageGetAnswer } from '../../streams/stored-message.ts';
 import { formatAge } from '../../units.ts';
 import { checkCommand } from './check-command.ts';
@@ -15,7 +15,7 @@ export const MESSAGE = checkCommand({
     subject: withDefault(text('Subject of the message', { placeholder: 'SUBJECT' }), '>'),
     ageWarn: duration('Warning if it is older than this'),
     ageCritical: duration('Critical if it is older than this'),
-    content: text('Critical unless this regular expression matches its content', { placeholder: 'PATTERN' }),
+    content: nonEmpty(text('Critical unless this regular expression matches its content', { placeholder: 'PATTERN' })),
     bodyTimestamp: flag('Read its time from the content, as seconds since 1970'),
   },
   examples: ['server check message ORDERS --subject orders.heartbeat --age-critical 5m'],

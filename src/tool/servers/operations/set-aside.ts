@@ -7,7 +7,7 @@ import { command, group } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
-import { argument, flag, optional } from '../../parameters/index.ts';
+import { argument, flag, nonEmpty, optional } from '../../parameters/index.ts';
 import { type BackupPart, DATA_FILE, holdsBackup, writeWhole } from '../../backup/chain-files.ts';
 import { writeWholly } from '../../backup/download.ts';
 import { DELETE_SET_ASIDE_MS } from '../../time-limits.ts';
@@ -56,8 +56,8 @@ const BACKUP = command({
   summary: 'Write messages that are set aside as ordinary backups',
   details: `Each gets a directory below that of its account, which a user of that account can restore with "stream restore". ${NEEDS_SYSTEM_ACCOUNT}`,
   parameters: {
-    directory: argument('DIRECTORY', 'Directory for the backups; it is created if it does not exist'),
-    id: optional(argument('ID', 'As "server set-aside ls" shows it (default: all)')),
+    directory: nonEmpty(argument('DIRECTORY', 'Directory for the backups; it is created if it does not exist')),
+    id: optional(nonEmpty(argument('ID', 'As "server set-aside ls" shows it (default: all)'))),
   },
   examples: ['server set-aside backup ./aside --user admin --password secret'],
   run: async ({ directory, id }, context) => {

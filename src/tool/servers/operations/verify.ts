@@ -7,7 +7,7 @@ import { command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
-import { flag, text } from '../../parameters/index.ts';
+import { flag, nonEmpty, text } from '../../parameters/index.ts';
 import { VERIFY_PAUSE_MS } from '../../time-limits.ts';
 import { formatBytes, formatCount, formatCountOf } from '../../units.ts';
 import { documentOf, serverStatistics, type AnsweringServer } from '../all-servers.ts';
@@ -60,8 +60,8 @@ export const VERIFY = command({
   details:
     'Fails if replicas differ from each other or from the configuration in the catalogue, if one is missing, or while data is still to move to other servers. With --read each server also reads and checks all its stored data, and repairs damage from other replicas. Needs a user of the system account.',
   parameters: {
-    account: text('Only streams of this account', { placeholder: 'NAME' }),
-    stream: text('Only this stream', { placeholder: 'STREAM' }),
+    account: nonEmpty(text('Only streams of this account', { placeholder: 'NAME' })),
+    stream: nonEmpty(text('Only this stream', { placeholder: 'STREAM' })),
     read: flag('Also read and check all data on disk'),
   },
   examples: [

@@ -1,6 +1,6 @@
 /** The report `server report connections`: all clients of all servers. */
 import type { Column } from '../../output/index.ts';
-import { choice, integer, text, withDefault } from '../../parameters/index.ts';
+import { choice, integer, nonEmpty, text, withDefault } from '../../parameters/index.ts';
 import { formatBytes, formatCount } from '../../units.ts';
 import { documentsOf } from '../all-servers.ts';
 import { FILTERS, isMeant, type Report } from './report.ts';
@@ -61,8 +61,8 @@ const CONNECTION_VALUES: Readonly<Record<keyof typeof CONNECTION_ORDERS, (row: C
 
 const CONNECTION_PARAMETERS = {
   ...FILTERS,
-  account: text('Only clients of this account', { placeholder: 'NAME' }),
-  username: text('Only clients that logged in as this user', { placeholder: 'NAME' }),
+  account: nonEmpty(text('Only clients of this account', { placeholder: 'NAME' })),
+  username: nonEmpty(text('Only clients that logged in as this user', { placeholder: 'NAME' })),
   state: withDefault(choice('Which ones', ['open', 'closed', 'all']), 'open'),
   sort: withDefault(
     choice('Order of the rows', ['subs', 'in-bytes', 'out-bytes', 'in-msgs', 'out-msgs', 'uptime', 'cid']),

@@ -2,15 +2,15 @@
 import { command, type Command } from '../../command.ts';
 import type { Context } from '../../context.ts';
 import { ToolError } from '../../failure.ts';
-import { text, type Input, type Parameters } from '../../parameters/index.ts';
+import { nonEmpty, text, type Input, type Parameters } from '../../parameters/index.ts';
 import { watch, WATCHING } from '../../watching.ts';
 import type { AnsweringServer } from '../all-servers.ts';
 
 const SYSTEM_ACCOUNT = 'Needs a user of the system account.';
 
 export const FILTERS = {
-  host: text('Only the server of this name', { placeholder: 'NAME', also: ['server-name'] }),
-  cluster: text('Only servers of this cluster', { placeholder: 'NAME' }),
+  host: nonEmpty(text('Only the server of this name', { placeholder: 'NAME', also: ['server-name'] })),
+  cluster: nonEmpty(text('Only servers of this cluster', { placeholder: 'NAME' })),
 } as const;
 
 type Filters = Input<typeof FILTERS>;
