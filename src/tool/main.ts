@@ -4,11 +4,14 @@
  */
 import { sourceStack } from '../base/platform/source-stack.ts';
 import { runTool } from './index.ts';
+import { isClosedPipe } from './output/index.ts';
 
-// A reader such as `head` may close stdout early. That is no failure.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  process.exit(error.code === 'EPIPE' ? 0 : 1);
-});
+// A reader such as `head` may close a pipe early. The command decides what follows from that (output/output.ts).
+for (const stream of [process.stdout, process.stderr]) {
+  stream.on('error', (error) => {
+    if (!isClosedPipe(error)) process.exit(1);
+  });
+}
 // Only bugs get here: runTool reports all other errors in one line.
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${sourceStack(error)}\n`, () => process.exit(1));

@@ -5,7 +5,7 @@ import { COMMON_OPTIONS, type CommonOptions } from './connection/index.ts';
 import { Context, type ProcessIo } from './context.ts';
 import { AdvisedError, describe, UsageError } from './failure.ts';
 import { commandHelp, groupHelp, overview, PROGRAM } from './help.ts';
-import { styleFor, forTerminal } from './output/index.ts';
+import { forTerminal, OutputClosed, styleFor } from './output/index.ts';
 import { flag, toggle } from './parameters/index.ts';
 import { countOptionWords, isHelp, parse } from './parse.ts';
 import { didYouMean } from './suggestion.ts';
@@ -116,6 +116,7 @@ async function execute(command: Command, values: Readonly<Record<string, unknown
     await Promise.race([command.execute(values, context), signals.brokenOff]);
   } catch (error) {
     if (context.brokenOff) return INTERRUPTED;
+    if (error instanceof OutputClosed && !error.isFailure) return context.complained ? FAILURE : SUCCESS;
     const { withAdvice } = await import('./advice/index.ts');
     throw await withAdvice(error, values, context);
   } finally {

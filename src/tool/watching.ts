@@ -28,6 +28,7 @@ export async function watch(
   look: () => Promise<string>,
   signal = context.untilInterrupted(),
 ): Promise<void> {
+  context.output.whenClosed = 'end';
   let done = 0;
   while (!signal.aborted) {
     const text = await look();

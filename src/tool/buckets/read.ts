@@ -127,6 +127,7 @@ export const WATCH = command({
     if ([history, updatesOnly, fromRevision !== undefined].filter(Boolean).length > 1) {
       throw new UsageError('--history, --updates-only and --from-revision exclude each other');
     }
+    context.output.whenClosed = 'end';
     const signal = context.untilInterrupted();
     await context.connect({ reconnects: true });
     const kv = await openBucket(context, input.bucket);

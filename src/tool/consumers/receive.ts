@@ -77,6 +77,7 @@ export const NEXT = command({
   ],
   run: async (input, context) => {
     const print = printerOf(input, context, input.count);
+    context.output.whenClosed = 'fail';
     const outcome = await outcomeOf(input, await context.api());
     const js = await context.jetstream();
     const consumer = await js.consumers.get(input.stream, input.consumer);
@@ -104,6 +105,7 @@ export const SUB = command({
   examples: ['consumer sub ORDERS worker', 'consumer sub ORDERS worker --count 100 --raw'],
   run: async (input, context) => {
     const print = printerOf(input, context, input.count);
+    context.output.whenClosed = input.count === undefined ? 'end' : 'fail';
     const signal = context.untilInterrupted();
     const connection = await context.connect({ reconnects: true });
     const outcome = await outcomeOf(input, await context.api());

@@ -65,6 +65,7 @@ ${TEMPLATE_HELP}`,
     };
     const contentOf = answerer(input, source, context);
     const { output } = context;
+    if (input.count === undefined) output.whenClosed = 'end';
     const signal = context.untilInterrupted();
     const connection = await context.connect({ reconnects: true });
     const subscription = connection.subscribe(input.subject, { queue: input.queue });

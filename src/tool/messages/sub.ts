@@ -46,6 +46,8 @@ export const SUB = command({
   run: async (input, context) => {
     const print = printerOf(input, context, input.matchReplies ? undefined : input.count);
     for (const subject of [...input.subjects, ...(input.ignore ?? [])]) checkSubject(subject);
+    const hasWork = (input.ack || input.durable !== undefined) && (input.count !== undefined || input.untilEnd);
+    context.output.whenClosed = hasWork ? 'fail' : 'end';
     if (readsStream(input)) await readStream(input, print, context);
     else await listen(input, print, context);
   },
@@ -66,6 +68,8 @@ async function listen(input: SubInput, print: PrintMessage, context: Context): P
   const receiver = new MessageReceiver(input, input.graph ? drawn : print, context, listening.stop);
   const ended = new AbortController();
   const drawing = input.graph ? drawRates(receiver, context, AbortSignal.any([signal, ended.signal])) : undefined;
+  // Without a reader, the charts fail. That ends the listening, and is awaited below.
+  drawing?.catch(listening.stop);
   await listening.deliver(receiver);
   ended.abort();
   await drawing;

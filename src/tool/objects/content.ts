@@ -9,7 +9,7 @@ import { command } from '../command.ts';
 import { onInterruption, type Context } from '../context.ts';
 import { ToolError, UsageError } from '../failure.ts';
 import { stopAfter } from '../messages/stop-after.ts';
-import { streamForTerminal } from '../output/index.ts';
+import { isClosedPipe, streamForTerminal } from '../output/index.ts';
 import { argument, bytes, count, flag, optional, pairs, text } from '../parameters/index.ts';
 import { formatBytes, formatTime } from '../units.ts';
 import { isLink, objectDocument, removeStore } from './manage.ts';
@@ -103,7 +103,9 @@ export const GET = command({
       if (failure instanceof Error) throw failure;
     };
     if (output === '-') {
-      await read(context.io.stdout);
+      await read(context.io.stdout).catch((error: unknown) => {
+        if (!isClosedPipe(error)) throw error;
+      });
       return;
     }
     const path = output ?? basename(name);
@@ -189,6 +191,7 @@ export const WATCH = command({
   },
   examples: ['object watch files', 'object watch files --count 1 --json'],
   run: async ({ bucket, updatesOnly, ignoreDeletes, count }, context) => {
+    context.output.whenClosed = 'end';
     const signal = context.untilInterrupted();
     await context.connect({ reconnects: true });
     const store = await openStore(context, bucket);

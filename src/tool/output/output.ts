@@ -1,5 +1,4 @@
 /** Writes a command's results to stdout: as text for users, or with --json as JSON. */
-import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { facts, table, type Column, type TableSection } from './table.ts';
 import type { Style } from './style.ts';
@@ -24,7 +23,29 @@ export interface OutputOptions {
   readonly beforeWrite?: () => void;
 }
 
+/** True for the error of a write whose reader has left, as `head` does. */
+export function isClosedPipe(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE';
+}
+
+/** Stops a command whose reader has left. */
+export class OutputClosed extends Error {
+  /** True if the command had more to do than to print. */
+  readonly isFailure: boolean;
+
+  constructor(isFailure: boolean) {
+    super('stopped early, because the output was closed');
+    this.isFailure = isFailure;
+  }
+}
+
 export class Output {
+  /**
+   * What a command does once its reader has left. With `continue` it finishes its work unseen. The others make `write`
+   * throw: `end` is for a command that only prints or has no end of its own, and `fail` for one that would leave work
+   * undone, but must not continue, as when it acknowledges what it prints.
+   */
+  whenClosed: 'continue' | 'end' | 'fail' = 'continue';
   readonly json: boolean;
   readonly style: Style;
   readonly #destination: Destination;
@@ -47,11 +68,16 @@ export class Output {
     return isTTY === true ? { columns: columns || DEFAULT_COLUMNS, rows: rows || DEFAULT_ROWS } : undefined;
   }
 
-  /** Resolves when the stream accepts more data. Files and pipes get the bytes unchanged. */
+  /** Resolves when the stream accepts more data. Files and pipes get the bytes unchanged. @throws {OutputClosed} */
   async write(text: string | Uint8Array): Promise<void> {
     this.#beforeWrite();
     const shown = this.isTerminal ? forTerminal(typeof text === 'string' ? text : Buffer.from(text).toString()) : text;
-    if (!this.#destination.write(shown)) await once(this.#destination, 'drain');
+    const written = Promise.withResolvers<Error | null | undefined>();
+    if (this.#destination.write(shown, written.resolve)) return;
+    const error = await written.promise;
+    if (!error) return;
+    if (!isClosedPipe(error)) throw error;
+    if (this.whenClosed !== 'continue') throw new OutputClosed(this.whenClosed === 'fail');
   }
 
   /** Writes a line, but not with --json. */

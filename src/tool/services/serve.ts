@@ -23,6 +23,7 @@ the instance, and Subject. Runs until Ctrl-C unless --count is given.`,
     if (!/^[\w-]+$/.test(name)) throw new UsageError(`"${name}" is not the name of a service`);
     if (!/^\d+\.\d+\.\d+([-+][\w.+-]+)?$/.test(version))
       throw new UsageError(`"${version}" is not a version such as 1.0.0`);
+    if (limit === undefined) context.output.whenClosed = 'end';
     const signal = context.untilInterrupted();
     const connection = await context.connect({ reconnects: true });
     const { headers: noHeaders } = await import('@nats-io/transport-node');

@@ -27,6 +27,7 @@ export const VIEW = command({
     if (startSequence !== undefined && since !== undefined)
       throw new UsageError('--start-sequence and --since exclude each other');
     const print = printerOf(input, context);
+    context.output.whenClosed = 'end';
     const api = await context.api();
     await streamInfo(api, stream);
     let onPage = 0;

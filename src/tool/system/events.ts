@@ -28,6 +28,7 @@ export const EVENTS = command({
   examples: ['events', 'events --js-advisory --json', 'events --srv-advisory --user admin --password secret'],
   run: async (input, context) => {
     for (const subject of input.subjects ?? []) checkSubject(subject);
+    context.output.whenClosed = 'end';
     const signal = context.untilInterrupted();
     const connection = await context.connect({ reconnects: true });
     const subscriptions = subjectsOf(input).map((subject) => connection.subscribe(subject));
