@@ -19,24 +19,37 @@ interface WatchingInput {
   readonly count: number | undefined;
 }
 
-/**
- * Prints what `look` returns, after each interval, until `signal` is aborted: by Ctrl-C unless the caller has another.
- */
+/** Longest time between the two readings that give the first rates. */
+export const FIRST_RATE_MS = 1000;
+
+interface WatchingOptions {
+  /** Ends the watching. Default: Ctrl-C. */
+  readonly signal?: AbortSignal;
+  /** Takes the first readings of counters, a moment before the first look, so that this has rates already. */
+  readonly baseline?: (() => Promise<unknown>) | undefined;
+}
+
+/** Prints what `look` returns, after each interval. */
 export async function watch(
   { interval, count: looks = Infinity }: WatchingInput,
   context: Context,
   look: () => Promise<string>,
-  signal = context.untilInterrupted(),
+  { signal = context.untilInterrupted(), baseline }: WatchingOptions = {},
 ): Promise<void> {
   context.output.whenClosed = 'end';
+  // The signal ends a wait early, which is no failure.
+  const wait = (ms: number): Promise<void> => delay(ms, undefined, { signal }).catch(() => undefined);
+  if (baseline !== undefined) {
+    await baseline();
+    await wait(Math.min(interval, FIRST_RATE_MS));
+  }
   let done = 0;
   while (!signal.aborted) {
     const text = await look();
     await context.output.write(context.output.isTerminal ? `${CLEAR}${text}` : text);
     done += 1;
     if (done === looks) return;
-    // The signal ends the wait early, which is no failure.
-    await delay(interval, undefined, { signal }).catch(() => undefined);
+    await wait(interval);
   }
 }
 
@@ -44,7 +57,7 @@ export async function watch(
 export class Rate {
   #last: { readonly value: number; readonly atMs: number } | undefined;
 
-  /** Returns 0 for the first value, and if the counter was reset. */
+  /** Returns 0 for the first value, so take that as a baseline. Also returns 0 if the counter was reset. */
   next(value: number, atMs = performance.now()): number {
     const last = this.#last;
     this.#last = { value, atMs };

@@ -1,6 +1,7 @@
 /** Commands about servers, and the way of messages through them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { connect } from '@nats-io/transport-node';
 import { traceText, type TraceReport } from '../../src/tool/system/trace.ts';
 import { commandLine } from './command-line.ts';
 
@@ -95,4 +96,22 @@ test('any server is described to a user of the system account', async () => {
   assert.deepEqual([missing.code, missing.stderr], [1, 'millrace: only 1 of 2 servers answered\n']);
   assert.match(await millrace.output(['server', 'request', 'variables', ...ADMIN]), /"server_name":"n1"/);
   assert.match(await millrace.output(['account', 'report', 'connections']), /^ *Id +Server +Name/);
+});
+
+test('the first output of top and of a report has the rates of a busy server', async () => {
+  const connection = await connect({ servers: millrace.url });
+  const traffic = setInterval(() => {
+    connection.publish('busy');
+  }, 10);
+  try {
+    const [top, report] = await Promise.all([
+      millrace.json(['top', '--count', '1', ...ADMIN]),
+      millrace.json(['server', 'report', 'cpu', ...ADMIN]),
+    ]);
+    assert.ok((top as { per_second: { in_msgs: number } }).per_second.in_msgs > 0);
+    assert.ok((report as { rates: { in: number } }[])[0]!.rates.in > 0);
+  } finally {
+    clearInterval(traffic);
+    await connection.close();
+  }
 });

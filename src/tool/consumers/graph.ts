@@ -13,7 +13,9 @@ export const GRAPH = command({
     const api = await context.api();
     const series = { delivered: [] as number[], unacknowledged: [] as number[], pending: [] as number[] };
     const delivered = new Rate();
-    await watch(watching, context, async () => {
+    const baseline = async (): Promise<number> =>
+      delivered.next((await consumerInfo(api, stream, consumer)).delivered.consumer_seq);
+    const look = async (): Promise<string> => {
       const info = await consumerInfo(api, stream, consumer);
       series.delivered.push(delivered.next(info.delivered.consumer_seq));
       series.unacknowledged.push(info.num_ack_pending);
@@ -23,6 +25,7 @@ export const GRAPH = command({
         ['Outstanding acks', series.unacknowledged],
         ['Unprocessed', series.pending],
       ]);
-    });
+    };
+    await watch(watching, context, look, { baseline });
   },
 });

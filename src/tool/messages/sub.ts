@@ -138,5 +138,5 @@ async function drawRates(counters: Counters, context: Context, ended: AbortSigna
       ]),
     );
   };
-  await watch({ interval: REPORT_INTERVAL_MS, count: undefined }, context, look, ended);
+  await watch({ interval: REPORT_INTERVAL_MS, count: undefined }, context, look, { signal: ended });
 }

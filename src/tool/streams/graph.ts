@@ -13,7 +13,12 @@ export const GRAPH = command({
     const api = await context.api();
     const series = { messages: [] as number[], stored: [] as number[], removed: [] as number[] };
     const [stored, removed] = [new Rate(), new Rate()];
-    await watch(watching, context, async () => {
+    const baseline = async (): Promise<void> => {
+      const { state } = await streamInfo(api, stream);
+      stored.next(state.last_seq);
+      removed.next(state.last_seq - state.messages);
+    };
+    const look = async (): Promise<string> => {
       const { state } = await streamInfo(api, stream);
       series.messages.push(state.messages);
       series.stored.push(stored.next(state.last_seq));
@@ -23,6 +28,7 @@ export const GRAPH = command({
         ['Stored per second', series.stored],
         ['Removed per second', series.removed],
       ]);
-    });
+    };
+    await watch(watching, context, look, { baseline });
   },
 });

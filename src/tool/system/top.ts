@@ -21,6 +21,8 @@ interface Varz {
   readonly out_bytes: number;
 }
 
+type Traffic = Pick<Varz, 'in_msgs' | 'out_msgs' | 'in_bytes' | 'out_bytes'>;
+
 interface Client {
   readonly cid: number;
   readonly ip: string;
@@ -80,16 +82,20 @@ export const TOP = command({
   run: async (input, context) => {
     const server = await chosenServer(input.name, context);
     const rates = { inMsgs: new Rate(), outMsgs: new Rate(), inBytes: new Rate(), outBytes: new Rate() };
-    await watch(input, context, async () => {
+    const measure = async (): Promise<{ varz: Varz; perSecond: Traffic }> => {
       const varz = await documentOf<Varz>(context, server, 'VARZ');
-      const options = { sort: input.sort, limit: Math.max(1, input.conns), auth: true };
-      const { connections } = await documentOf<{ connections: readonly Client[] }>(context, server, 'CONNZ', options);
       const perSecond = {
         in_msgs: rates.inMsgs.next(varz.in_msgs),
         out_msgs: rates.outMsgs.next(varz.out_msgs),
         in_bytes: rates.inBytes.next(varz.in_bytes),
         out_bytes: rates.outBytes.next(varz.out_bytes),
       };
+      return { varz, perSecond };
+    };
+    const look = async (): Promise<string> => {
+      const { varz, perSecond } = await measure();
+      const options = { sort: input.sort, limit: Math.max(1, input.conns), auth: true };
+      const { connections } = await documentOf<{ connections: readonly Client[] }>(context, server, 'CONNZ', options);
       if (context.output.json) return `${JSON.stringify({ varz, per_second: perSecond, connections })}\n`;
       const both = (msgs: number, bytes: number): string =>
         `${formatCount(Math.round(msgs))} messages/s, ${formatBytes(Math.round(bytes))}/s`;
@@ -105,7 +111,8 @@ export const TOP = command({
         },
       ]);
       return `${facts}\n${context.output.table(COLUMNS, connections.slice(0, input.conns), 'No clients.')}`;
-    });
+    };
+    await watch(input, context, look, { baseline: measure });
   },
 });
 

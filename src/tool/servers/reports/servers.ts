@@ -1,9 +1,10 @@
 /** The reports `servers`, `cpu` and `mem` of `server report`: the load and traffic of each server. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Column } from '../../output/index.ts';
 import { choice, withDefault } from '../../parameters/index.ts';
 import { formatAge, formatBytes, formatCount } from '../../units.ts';
-import { Rate } from '../../watching.ts';
-import { statisticsToShow, type Statistics } from '../all-servers.ts';
+import { FIRST_RATE_MS, Rate } from '../../watching.ts';
+import { serverStatistics, silentAmong, type Statistics } from '../all-servers.ts';
 import { FILTERS, isMeant, type Report } from './report.ts';
 
 interface ServerRow extends Statistics {
@@ -44,13 +45,21 @@ function serversReport(name: string, summary: string, sort: keyof typeof SERVER_
     parameters,
     prepare: (input, context) => {
       const rates = new Map<string, { readonly in: Rate; readonly out: Rate }>();
+      const withRates = (row: Statistics): ServerRow => {
+        const rate = rates.getOrInsertComputed(row.server.id, () => ({ in: new Rate(), out: new Rate() }));
+        const { received, sent } = row.statsz;
+        return { ...row, rates: { in: rate.in.next(received.msgs), out: rate.out.next(sent.msgs) } };
+      };
       return async () => {
-        const found = (await statisticsToShow(context)).filter(isMeant(input));
-        const rows = [...found].sort(SERVER_ORDERS[input.sort]).map((row) => {
-          const rate = rates.getOrInsertComputed(row.server.id, () => ({ in: new Rate(), out: new Rate() }));
-          const { received, sent } = row.statsz;
-          return { ...row, rates: { in: rate.in.next(received.msgs), out: rate.out.next(sent.msgs) } };
-        });
+        let all = await serverStatistics(context);
+        // A rate takes two readings, also for a server that has just appeared.
+        if (all.some(({ server }) => !rates.has(server.id))) {
+          for (const row of all) withRates(row);
+          await delay(FIRST_RATE_MS);
+          all = await serverStatistics(context);
+        }
+        context.noteSilent(silentAmong(all, all));
+        const rows = all.filter(isMeant(input)).toSorted(SERVER_ORDERS[input.sort]).map(withRates);
         return { document: rows, text: context.output.table(SERVER_COLUMNS, rows, 'No servers.') };
       };
     },
