@@ -1,4 +1,5 @@
 /** The report `server report accounts`: each account, with totals over all servers. */
+import { isObject } from '../../../base/text/json-fields.ts';
 import type { Column } from '../../output/index.ts';
 import { formatBytes, formatCount } from '../../units.ts';
 import { documentsOf, type Traffic } from '../all-servers.ts';
@@ -46,18 +47,9 @@ export const ACCOUNTS: Report<typeof FILTERS> = {
   },
 };
 
-function together(a: AccountStatistics | undefined, b: AccountStatistics): AccountStatistics {
-  if (a === undefined) return b;
-  const sum = (one: Traffic, other: Traffic): Traffic => ({
-    msgs: one.msgs + other.msgs,
-    bytes: one.bytes + other.bytes,
-  });
-  return {
-    acc: b.acc,
-    conns: a.conns + b.conns,
-    num_subscriptions: a.num_subscriptions + b.num_subscriptions,
-    sent: sum(a.sent, b.sent),
-    received: sum(a.received, b.received),
-    slow_consumers: a.slow_consumers + b.slow_consumers,
-  };
+/** Adds up two servers' figures, including those that the table doesn't show: the JSON has them all. */
+function together<T>(a: T | undefined, b: T | undefined): T {
+  if (typeof a === 'number' && typeof b === 'number') return (a + b) as T;
+  if (!isObject(a) || !isObject(b)) return (b ?? a) as T;
+  return Object.fromEntries(Object.keys({ ...a, ...b }).map((key) => [key, together(a[key], b[key])])) as T;
 }
