@@ -16,7 +16,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'rates and latencies of core messages, streams, direct gets and consumers',
   },
   compare: { file: 'compare.ts', usage: 'COMMIT [CASE…]', summary: 'those cases, here and as they were at a commit' },
-  survey: { file: 'survey.ts', usage: '[WORK…]', summary: 'processor time for 34 kinds of ordinary work' },
+  survey: { file: 'survey.ts', usage: '[WORK…]', summary: 'processor time for 76 kinds of ordinary work' },
   growth: {
     file: 'growth.ts',
     usage: '[subjects|streams]',

@@ -84,7 +84,7 @@ try {
     for (const size of sizes) {
       const servers = await startServers({ nodes: Number(NODES), binary, jetstream: 'sync_interval: "2m"' });
       started.push(servers);
-      const application = await Application.start(servers.urls, { caFile: '', scale: 1 });
+      const application = await Application.start(servers, { caFile: '', scale: 1 });
       await subject.fill(application, size);
       stores.push({ servers, application, size, calls: 0 });
     }

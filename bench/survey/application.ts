@@ -1,4 +1,5 @@
 /** The client side of the survey: connections to the nodes, and the steps that several kinds of work have in common. */
+import { randomUUID } from 'node:crypto';
 import { AckPolicy, jetstream, jetstreamManager } from '@nats-io/jetstream';
 import type {
   Consumer,
@@ -9,11 +10,15 @@ import type {
   StreamConfig,
 } from '@nats-io/jetstream';
 import { Kvm, type KV } from '@nats-io/kv';
-import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { connect, type ConnectionOptions, type NatsConnection, wsconnect } from '@nats-io/transport-node';
+import { WebSocket } from 'ws';
+import type { ServerProcess, Servers } from '../../test/harness/server-process.ts';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { times } from '../contest.ts';
 import { retryingOnce } from './brief-refusals.ts';
 
+export const KIB = 1024;
+export const MIB = 1024 * KIB;
 export const STREAM = 'ORDERS';
 export const CONSUMER = 'workers';
 /** Publishes in flight while a stream or a bucket is filled. */
@@ -27,11 +32,37 @@ export const ORDER = Buffer.from(
 /** Shorter than `PATIENCE`, because a cluster that is still forming may leave a request unanswered. */
 const PROBE = { timeout: 3000 };
 const PRIME = 7919;
+const EVENTS = several(997, (n) => {
+  const items = several(8, (item) => ({ sku: `a-${(n * item) % 977}`, n: item }));
+  return Buffer.from(JSON.stringify({ id: randomUUID(), at: 1e12 + n * PRIME, items }));
+});
 
 /** Prepares one kind of work, and returns the part whose cost is measured. */
 export type Work = (application: Application) => Promise<() => Promise<unknown>> | (() => Promise<unknown>);
 
-interface Settings {
+/** How a client connects. `leaf`: to the leaf node. */
+export type Way = 'plain' | 'tls' | 'websocket' | 'leaf';
+type Login = Pick<ConnectionOptions, 'user' | 'pass' | 'authenticator'>;
+
+export interface ServerNeeds {
+  /** More lines for the top level of the configuration, and for its `jetstream` block. */
+  readonly config?: string;
+  readonly jetstream?: string;
+  /** Lets clients choose TLS. */
+  readonly offersTls?: boolean;
+  /** Adds a leaf node with the domain `leaf`, whose link has this compression. */
+  readonly leafCompression?: string;
+  /** The way of the application's first connection. */
+  readonly way?: Way;
+  /** The credentials of connections that name no others. */
+  readonly login?: Login;
+}
+
+/** A kind of work, with the servers that it needs if the usual ones don't do. */
+export type Kind = Work | { readonly needs: ServerNeeds; readonly work: Work };
+
+interface Settings extends Pick<ServerNeeds, 'way' | 'login'> {
+  readonly leaf?: Servers | undefined;
   /** The authority that has signed the servers' certificate. */
   readonly caFile: string;
   readonly scale: number;
@@ -42,34 +73,29 @@ export class Application {
   readonly js: JetStreamClient;
   readonly manager: JetStreamManager;
   readonly replicas: number;
-  readonly #urls: readonly string[];
+  readonly servers: Servers;
   readonly #settings: Settings;
   readonly #connections: NatsConnection[];
 
-  private constructor(
-    connection: NatsConnection,
-    manager: JetStreamManager,
-    urls: readonly string[],
-    settings: Settings,
-  ) {
+  private constructor(connection: NatsConnection, manager: JetStreamManager, servers: Servers, settings: Settings) {
     this.connection = connection;
     this.js = jetstream(connection, PATIENCE);
     this.manager = manager;
-    this.replicas = Math.min(urls.length, 3);
-    this.#urls = urls;
+    this.replicas = Math.min(servers.nodes.length, 3);
+    this.servers = servers;
     this.#settings = settings;
     this.#connections = [connection];
   }
 
   /** Resolves once the nodes can place a stream. */
-  static async start(urls: readonly string[], settings: Settings): Promise<Application> {
-    const connection = await dial(urls[0]!);
+  static async start(servers: Servers, settings: Settings): Promise<Application> {
+    const connection = await dial(servers.first, settings);
     await waitFor('JetStream', async () => {
       const { streams } = await jetstreamManager(connection, PROBE);
       // It stays: `nats-server` may fail to create a stream just after the last one was deleted.
-      return streams.add({ name: 'PROBE', num_replicas: Math.min(urls.length, 3) });
+      return streams.add({ name: 'PROBE', num_replicas: Math.min(servers.nodes.length, 3) });
     });
-    return new Application(connection, await jetstreamManager(connection, PATIENCE), urls, settings);
+    return new Application(connection, await jetstreamManager(connection, PATIENCE), servers, settings);
   }
 
   scaled(count: number): number {
@@ -77,9 +103,10 @@ export class Application {
   }
 
   /** Opens a further connection, each to the next node. */
-  async connect(security: 'plain' | 'tls' = 'plain'): Promise<NatsConnection> {
-    const url = this.#urls[this.#connections.length % this.#urls.length]!;
-    const connection = await dial(url, security === 'tls' ? this.#settings.caFile : undefined);
+  async connect(way: Way = 'plain', login?: Login): Promise<NatsConnection> {
+    const { nodes } = way === 'leaf' ? this.#settings.leaf! : this.servers;
+    const node = nodes[this.#connections.length % nodes.length]!;
+    const connection = await dial(node, { ...this.#settings, way, ...(login && { login }) });
     this.#connections.push(connection);
     return connection;
   }
@@ -93,6 +120,10 @@ export class Application {
     return times(count, MANY_IN_FLIGHT, (number) =>
       retryingOnce(() => this.js.publish(`s.${number % subjects}`, ORDER)),
     );
+  }
+
+  async untilStored(count: number): Promise<void> {
+    await waitFor('the messages', async () => (await this.manager.streams.info(STREAM)).state.messages === count);
   }
 
   async addConsumer(config: Partial<ConsumerConfig> = {}): Promise<Consumer> {
@@ -117,9 +148,27 @@ export class Application {
   }
 }
 
-function dial(url: string, caFile?: string): Promise<NatsConnection> {
-  const tls = caFile === undefined ? null : { caFile };
-  return connect({ servers: url, tls, ignoreClusterUpdates: true, reconnect: false });
+const websocketUrls = new WeakMap<ServerProcess, Promise<string>>();
+
+async function dial(node: ServerProcess, { way, login, caFile }: Settings): Promise<NatsConnection> {
+  const options = { ...login, ignoreClusterUpdates: true, reconnect: false };
+  if (way !== 'websocket') return connect({ ...options, servers: node.url, tls: way === 'tls' ? { caFile } : null });
+  const servers = await websocketUrls.getOrInsertComputed(node, async () => {
+    const { websocket } = await node.document<{ websocket: { port: number } }>('/varz');
+    return `ws://127.0.0.1:${websocket.port}`;
+  });
+  // Unlike the WebSocket of Node.js, this one also compresses what it sends.
+  const open = (url: string): never => new WebSocket(url, { perMessageDeflate: { threshold: 0 } }) as never;
+  return wsconnect({
+    ...options,
+    servers,
+    wsFactory: (url) => Promise.resolve({ socket: open(url), encrypted: false }),
+  });
+}
+
+/** About 250 bytes of JSON, which differ from one number to the next, for work that compresses. */
+export function event(number: number): Buffer {
+  return EVENTS[number % EVENTS.length]!;
 }
 
 /** Pulls `count` messages, at most `batch` at a time, and by default acknowledges them. */

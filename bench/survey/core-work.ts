@@ -1,11 +1,10 @@
 /** The survey's work without streams: messages, requests, connections and subscriptions. */
-import { setTimeout as delay } from 'node:timers/promises';
+import type { NatsConnection } from '@nats-io/transport-node';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { times } from '../contest.ts';
-import { ORDER, PATIENCE, several, type Work } from './application.ts';
+import { type Kind, ORDER, PATIENCE, several, type Way, type Work } from './application.ts';
+import { echo, spread } from './flood.ts';
 
-/** Time for a new subscription to reach the other nodes. */
-const INTEREST_MS = 300;
 const FAN = { connections: 10, subscriptionsEach: 10, burst: 100, maxAhead: 1000 };
 
 const fanOut: Work = async (application) => {
@@ -15,12 +14,10 @@ const fanOut: Work = async (application) => {
   const callback = (): void => {
     received++;
   };
-  await times(FAN.connections, 1, async () => {
-    const reader = await application.connect();
-    several(FAN.subscriptionsEach, () => reader.subscribe('news', { callback }));
-    await reader.flush();
-  });
-  await delay(INTEREST_MS);
+  const readers: NatsConnection[] = [];
+  await times(FAN.connections, 1, async () => readers.push(await application.connect()));
+  for (const reader of readers) several(FAN.subscriptionsEach, () => reader.subscribe('news', { callback }));
+  await spread(readers);
   return async () => {
     for (let sent = 1; sent <= count; sent++) {
       application.connection.publish('news', ORDER);
@@ -34,16 +31,14 @@ function requests(security: 'plain' | 'tls'): Work {
   return async (application) => {
     const service = await application.connect(security);
     const client = await application.connect(security);
-    service.subscribe('echo', { queue: 'q', callback: (_, request) => void request.respond(request.data) });
-    await service.flush();
-    await delay(INTEREST_MS);
+    await echo(service, 'echo');
     return () => times(application.scaled(60_000), 20, () => client.request('echo', ORDER, PATIENCE));
   };
 }
 
-function visits(count: number, security: 'plain' | 'tls'): Work {
+export function visits(count: number, way: Way): Work {
   return (application) => () =>
-    times(application.scaled(count), 10, async () => (await application.connect(security)).close());
+    times(application.scaled(count), 10, async () => (await application.connect(way)).close());
 }
 
 const changingSubscriptions: Work = (application) => () =>
@@ -54,11 +49,11 @@ const changingSubscriptions: Work = (application) => () =>
     for (const subscription of subscriptions) subscription.unsubscribe();
   });
 
-export const CORE_WORK: Readonly<Record<string, Work>> = {
+export const CORE_WORK: Readonly<Record<string, Kind>> = {
   'core: one to 100 subscribers': fanOut,
   'core: requests, 20 at once': requests('plain'),
-  'core: requests over TLS': requests('tls'),
+  'core: requests over TLS': { needs: { offersTls: true }, work: requests('tls') },
   'core: connect and close': visits(3000, 'plain'),
-  'core: connect and close over TLS': visits(1000, 'tls'),
+  'core: connect and close over TLS': { needs: { offersTls: true }, work: visits(1000, 'tls') },
   'core: subscribe and unsubscribe': changingSubscriptions,
 };

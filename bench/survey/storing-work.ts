@@ -4,11 +4,8 @@ import { Objm } from '@nats-io/obj';
 import { headers } from '@nats-io/transport-node';
 import { waitFor } from '../../test/harness/wait-for.ts';
 import { times } from '../contest.ts';
-import { MANY_IN_FLIGHT, ORDER, receive, scattered, STREAM, type Work } from './application.ts';
+import { KIB, MANY_IN_FLIGHT, MIB, ORDER, receive, scattered, STREAM, type Work } from './application.ts';
 import { retryingOnce } from './brief-refusals.ts';
-
-const KIB = 1024;
-const MIB = 1024 * KIB;
 
 export const STORING_WORK: Readonly<Record<string, Work>> = {
   'publish: ids and headers, a subject each': async (application) => {
