@@ -53,6 +53,7 @@ export function consumerInfo(state: ReplicatedConsumer, numAhead: number, facts 
     numWaiting: facts.numWaiting,
     numPending: numAhead + state.numDeferred,
     ...(facts.unavailableSeq !== undefined && { unavailableSeq: facts.unavailableSeq }),
+    ...(state.dropped && { dropped: state.dropped }),
     pushBound: facts.pushBound,
     priorityGroup: facts.priorityGroup,
     workers: facts.workers,

@@ -19,7 +19,8 @@
  *     leader/progress-recorder.ts   writes the progress of all consumers to the log (state/progress-log.ts).
  *
  * The other folders can be read when needed: config/ checks configurations, pull/ queues pull requests, delivery/ reads
- * and paces messages, order/ keeps order by key, and dead/ sends dead letters and brings them back.
+ * and paces messages, order/ keeps order by key, dead/ sends dead letters and brings them back, and drops/ counts the
+ * unfinished messages that limits remove.
  */
 export type * from './types.ts';
 export * from './config/index.ts';

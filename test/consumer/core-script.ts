@@ -430,6 +430,7 @@ function stepTexts(steps: string[]): ProgressSteps {
     resend: (seq) => steps.push(`resend ${seq}`),
     deliveringNodes: (list) => steps.push(`deliveringNodes ${list}`),
     redirect: (seq) => steps.push(`redirect ${seq}`),
+    correctDrops: ({ excess }) => steps.push(`take back ${excess} drops`),
     scheduleReplay: ({ throughSeq }) => steps.push(`schedule a replay through ${throughSeq}`),
     takeBack: (_, seq) => steps.push(`take back what follows ${seq}`),
     raiseFloor: (_, seq) => steps.push(`raise the floor to ${seq}`),

@@ -167,6 +167,7 @@ test('recorded consumer steps replay in order, and steps on neighbouring message
     resend: note('resend'),
     deliveringNodes: note('deliveringNodes'),
     redirect: note('redirect'),
+    correctDrops: note('correctDrops'),
     scheduleReplay: note('scheduleReplay'),
     takeBack: note('takeBack'),
     raiseFloor: note('raiseFloor'),

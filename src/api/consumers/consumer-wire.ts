@@ -91,8 +91,18 @@ export function consumerInfoJson(info: ConsumerInfo, facts: ConsumerInfoFacts): 
     ...pauseJson(info.config.pauseUntilUs, facts.nowUs),
     ts: formatRfc3339(facts.nowUs),
     priority_groups: info.priorityGroup && [priorityGroupJson(info.priorityGroup)],
-    millrace:
-      info.unavailableSeq === undefined ? jobsJson(info) : { ...jobsJson(info), unreadable_seq: info.unavailableSeq },
+    millrace: ownJson(info),
+  };
+}
+
+/** The facts that the reference server doesn't have. Undefined if there are none. */
+function ownJson(info: ConsumerInfo): object | undefined {
+  const { unavailableSeq, dropped } = info;
+  if (unavailableSeq === undefined && dropped === undefined) return jobsJson(info);
+  return {
+    ...jobsJson(info),
+    unreadable_seq: unavailableSeq,
+    dropped: dropped && { count: dropped.count, cause: dropped.cause, last: formatRfc3339(dropped.lastUs) },
   };
 }
 

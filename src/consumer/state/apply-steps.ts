@@ -2,6 +2,7 @@
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { NO_DELIVERING_NODES } from '../../base/delivery/delivery-stamp.ts';
 import type { ConsumerHost } from '../../stream/index.ts';
+import { applyCorrection } from '../drops/drop-corrections.ts';
 import type { ProgressSteps } from './progress-log.ts';
 import type { ReplicatedConsumer } from './replicated-state.ts';
 import type { RunningDigest } from './running-digest.ts';
@@ -76,6 +77,9 @@ export function stepsOf(state: ReplicatedConsumer, entryUs: TimestampUs, replica
     raiseFloor: (consumerSeq, seq) => {
       // A new filter may have moved the position back since the leader noted its floor.
       state.raiseFloorTo(consumerSeq, Math.min(seq, state.deliveredStreamSeq));
+    },
+    correctDrops: (correction) => {
+      applyCorrection(state, correction);
     },
     scheduleReplay: (replay) => {
       state.replay = replay;

@@ -52,7 +52,15 @@ const STEP = {
   scheduleReplay: 26,
   takeBack: 27,
   raiseFloor: 28,
+  correctDrops: 29,
 } as const;
+
+/** Of the messages that were dropped up to `throughUs`, `excess` had been finished. The last other one went at `lastUs`. */
+export interface DropCorrection {
+  readonly excess: number;
+  readonly throughUs: number;
+  readonly lastUs: number;
+}
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
 export interface ProgressSteps {
@@ -86,6 +94,8 @@ export interface ProgressSteps {
   scheduleReplay(replay: ReplaySchedule): void;
   /** Carries the leader's ack floor, if the earlier steps have left the replicas with a lower one. */
   raiseFloor(consumerSeq: number, seq: number): void;
+  /** Only follows an entry of `LEVEL_OF.countedDrops`. */
+  correctDrops(correction: DropCorrection): void;
 }
 
 type RangeKind = typeof STEP.deliver | typeof STEP.redeliver | typeof STEP.finish | typeof STEP.defer;
@@ -253,6 +263,11 @@ export class ProgressLog {
     this.#seq(seq);
   }
 
+  correctDrops({ excess, throughUs, lastUs }: DropCorrection): void {
+    this.#step(STEP.correctDrops);
+    for (const value of [excess, throughUs, lastUs]) this.#writer.varint(value);
+  }
+
   scheduleReplay(replay: ReplaySchedule): void {
     this.#step(STEP.scheduleReplay);
     this.#writer.sizedText(JSON.stringify(replay));
@@ -416,6 +431,9 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         break;
       case STEP.raiseFloor:
         steps.raiseFloor(reader.varint(), (lastSeq += reader.signed()));
+        break;
+      case STEP.correctDrops:
+        steps.correctDrops({ excess: reader.varint(), throughUs: reader.varint(), lastUs: reader.varint() });
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);

@@ -7,6 +7,7 @@ import type { Seq } from '../../base/brand.ts';
 import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import type { ReplicatedState, Sweep } from '../replicated-state.ts';
 import type { StreamConfig, ConsumerMachine } from '../types.ts';
+import { Drops } from './drops.ts';
 
 /** Maximum number of messages checked or removed per step. All replicas must agree on it. */
 const SEQS_PER_STEP = 16_384;
@@ -15,10 +16,12 @@ const CHECK_EFFORT = 4;
 export class LimitSweep {
   readonly #state: ReplicatedState;
   readonly #consumerMachine: () => ConsumerMachine;
+  readonly #drops: Drops;
 
   constructor(state: ReplicatedState, consumerMachine: () => ConsumerMachine) {
     this.#state = state;
     this.#consumerMachine = consumerMachine;
+    this.#drops = new Drops(state, consumerMachine);
   }
 
   /** Starts a sweep after the configuration changed from `before` to the current one. */
@@ -56,6 +59,7 @@ export class LimitSweep {
       if (meter.isOver) yield* meter.pause();
     }
     for (const seq of toRemove) {
+      this.#drops.announceExcess(seq);
       store.remove(seq, true);
       if (meter.isOver) yield* meter.pause();
     }
@@ -104,9 +108,10 @@ export class LimitSweep {
       (config.maxBytes > 0 && store.bytes > config.maxBytes && store.messages > 0);
     const meter = new SliceMeter();
     while (before - store.messages < budget && isOver()) {
-      store.remove(store.firstSeq, false);
+      this.#drops.removeFirst(config.maxMsgs > 0 && store.messages > config.maxMsgs ? 'max_msgs' : 'max_bytes');
       if (meter.isOver) yield* meter.pause();
     }
+    this.#drops.settle();
     if (store.messages < before) this.#consumerMachine().messagesRemovedBelow(store.firstSeq as Seq);
     return !isOver();
   }

@@ -152,6 +152,7 @@ export class ReferenceConsumers {
       },
       deliveringNodes: ignored,
       redirect: ignored,
+      correctDrops: ignored,
       scheduleReplay: ignored,
       touch: ignored,
       handOut: ignored,

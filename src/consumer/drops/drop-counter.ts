@@ -1,0 +1,150 @@
+/**
+ * Counts, for each durable consumer, the messages that a limit or an age removed before the consumer had finished them.
+ *
+ * Every replica counts as it applies the log, so the count outlasts leaders and restarts. The log lags behind the
+ * leader's acks, though, and so the replicas may count a message that was finished in time. The leader's ledger counts
+ * only the true ones, and takes the others back with its next record (drop-corrections.ts).
+ *
+ * The count decides nothing, and is not part of the digest.
+ */
+import type { Seq, TimestampUs } from '../../base/brand.ts';
+import { lowerBound } from '../../base/collections/lower-bound.ts';
+import type { DropCause, DropListener, SeqList, StreamIndex } from '../../stream/index.ts';
+import type { ConsumerRegistry } from '../consumer-registry.ts';
+import { FEW_CONSUMERS, type Registration } from '../registration.ts';
+import type { ReplicatedConsumer } from '../state/replicated-state.ts';
+import { type Drop, withDrop } from './drop-corrections.ts';
+
+type Seqs = readonly number[];
+
+export class DropCounter implements DropListener {
+  readonly #stream: Pick<StreamIndex, 'subjectOf'>;
+  readonly #registry: ConsumerRegistry;
+  readonly #onDrop: (registration: Registration, drop: Drop) => void;
+  /** The messages since the last `settle`: all of them, and by the filtered consumers that they match. */
+  #seqs: number[] = [];
+  readonly #matching = new Map<readonly Registration[], number[]>();
+  /** Every durable consumer has finished the messages below this sequence. Undefined after `settle`. */
+  #finishedBelow: number | undefined;
+  #cause: DropCause = 'age';
+  #atUs = 0 as TimestampUs;
+
+  constructor(
+    stream: Pick<StreamIndex, 'subjectOf'>,
+    registry: ConsumerRegistry,
+    onDrop: (registration: Registration, drop: Drop) => void,
+  ) {
+    this.#stream = stream;
+    this.#registry = registry;
+    this.#onDrop = onDrop;
+  }
+
+  add(seq: Seq, cause: DropCause, atUs: TimestampUs): void {
+    if (seq < (this.#finishedBelow ??= this.#lowestUnfinished())) return;
+    this.#seqs.push(seq);
+    this.#cause = cause;
+    this.#atUs = atUs;
+    const { index } = this.#registry;
+    const subject = index.hasFilters ? this.#stream.subjectOf(seq) : undefined;
+    if (subject === undefined) return;
+    const wanting = index.filteredFor(subject, 0, subject.length);
+    if (wanting.length > 0) this.#matching.getOrInsertComputed(wanting, newList).push(seq);
+  }
+
+  settle(): void {
+    const seqs = this.#seqs;
+    if (seqs.length > 0) {
+      for (const [registration, matching] of this.#affected(seqs)) this.#count(registration, seqs, matching);
+    }
+    this.forget();
+  }
+
+  /** Call it when the state is replaced, which may happen in the middle of an entry. */
+  forget(): void {
+    this.#finishedBelow = undefined;
+    if (this.#seqs.length === 0) return;
+    this.#seqs = [];
+    this.#matching.clear();
+  }
+
+  /** With many consumers, asking each would take longer than it saves. */
+  #lowestUnfinished(): number {
+    if (this.#registry.size > FEW_CONSUMERS) return 0;
+    let lowest = Infinity;
+    for (const { replicated } of this.#registry.registrations()) {
+      if (isDurable(replicated))
+        lowest = Math.min(lowest, replicated.deliveredStreamSeq + 1, lowestTracked(replicated));
+    }
+    return lowest;
+  }
+
+  /** Returns the consumers that may not have finished one of `seqs`, each with those that its filter matches. */
+  #affected(seqs: Seqs): Map<Registration, Seqs[]> {
+    const affected = new Map<Registration, Seqs[]>();
+    const addBehind = (registrations: Iterable<Registration>, matching: Seqs): void => {
+      for (const registration of registrations) {
+        const { replicated } = registration;
+        if (isDurable(replicated) && replicated.deliveredStreamSeq < matching.at(-1)!)
+          affected.getOrInsert(registration, []).push(matching);
+      }
+    };
+    addBehind(this.#registry.index.unfiltered, seqs);
+    for (const [wanting, matching] of this.#matching) addBehind(wanting, matching);
+    for (const registration of this.#registry.tracking) {
+      const { replicated } = registration;
+      if (isDurable(replicated) && replicated.tracksBelow(seqs.at(-1)! + 1)) affected.getOrInsert(registration, []);
+    }
+    return affected;
+  }
+
+  #count(registration: Registration, seqs: Seqs, matching: readonly Seqs[]): void {
+    const { replicated } = registration;
+    const countFor = (state: ReplicatedConsumer): number =>
+      matching.reduce((sum, each) => sum + countAhead(state, replicated.initial, each), countTracked(state, seqs));
+    const previousUs = replicated.dropped?.lastUs ?? 0;
+    const drop = { count: countFor(replicated), cause: this.#cause, lastUs: this.#atUs, previousUs, countFor };
+    if (drop.count === 0) return;
+    this.#registry.pages.willChange(replicated);
+    replicated.dropped = withDrop(replicated.dropped, drop);
+    this.#onDrop(registration, drop);
+  }
+}
+
+function newList(): number[] {
+  return [];
+}
+
+function isDurable({ config }: ReplicatedConsumer): boolean {
+  return config.durableName !== '';
+}
+
+function lowestTracked({ pending, lowestSetAside }: ReplicatedConsumer): number {
+  return Math.min(pending.size > 0 ? pending.lowest : Infinity, lowestSetAside);
+}
+
+/** Counts those that are pending, deferred, dead or out of attempts. One with 0 attempts has its dead letter. */
+function countTracked(state: ReplicatedConsumer, seqs: Seqs): number {
+  const lowest = lowestTracked(state);
+  const highest = state.jobs === undefined ? state.deliveredStreamSeq : Infinity;
+  let count = 0;
+  for (let at = positionOf(seqs, lowest); at < seqs.length && seqs[at]! <= highest; at++) {
+    if (state.tracks(seqs[at]!) && state.exhausted.get(seqs[at]!) !== 0) count++;
+  }
+  return count;
+}
+
+/** Counts those that the consumer has not reached yet. */
+function countAhead(state: ReplicatedConsumer, initial: SeqList, matching: Seqs): number {
+  // To finish the list of `last_per_subject` here would block the event loop.
+  if (!initial.isReady) return 0;
+  const from = positionOf(matching, state.deliveredStreamSeq + 1);
+  const listed = initial.seqs;
+  const mayTrackAhead = state.jobs !== undefined && state.tracksBelow(matching.at(-1)! + 1);
+  if (listed.length === 0 && !mayTrackAhead) return matching.length - from;
+  const isWanted = (seq: number): boolean => seq > (listed.at(-1) ?? 0) || listed[positionOf(listed, seq)] === seq;
+  return matching.slice(from).filter((seq) => isWanted(seq) && !state.tracks(seq)).length;
+}
+
+function positionOf(seqs: ArrayLike<number>, seq: number): number {
+  return lowerBound(seqs.length, (at) => seqs[at]! < seq);
+}
