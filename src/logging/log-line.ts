@@ -3,6 +3,7 @@
  * 2026/11/23 10:43:26.602757 [INF] text key=value`.
  */
 import { inspect } from 'node:util';
+import { printable } from './printable.ts';
 
 export type LevelName = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
 
@@ -65,9 +66,10 @@ export function textBody(event: string, { msg, ...fields }: Readonly<Record<stri
 
 /** Quotes values where necessary, so that no value can break the line. */
 function formatValue(value: unknown): string {
-  if (typeof value === 'string' && /^[^\s"=\p{Cc}]+$/u.test(value)) return value;
+  if (typeof value === 'string' && /^[^\s"=\p{Cc}\p{Cf}]+$/u.test(value)) return value;
   try {
-    return JSON.stringify(value);
+    // JSON leaves some characters as they are that control a terminal or end a line.
+    return printable(JSON.stringify(value));
   } catch {
     // JSON has no form for a BigInt or a cycle.
     return inspect(value, { breakLength: Infinity, compact: true });
