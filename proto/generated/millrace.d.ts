@@ -1575,6 +1575,7 @@ export namespace millrace {
         leader?: (millrace.ApiQuestion.Leader.$Properties|null);
         hold?: (millrace.ApiQuestion.Hold.$Properties|null);
         deadlineMs?: (number|null);
+        caller?: (millrace.ApiQuestion.Caller.$Properties|null);
         static encode(message: millrace.ApiQuestion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiQuestion & millrace.ApiQuestion.$Shape;
     }
@@ -1589,6 +1590,7 @@ export namespace millrace {
             leader?: (millrace.ApiQuestion.Leader.$Properties|null);
             hold?: (millrace.ApiQuestion.Hold.$Properties|null);
             deadlineMs?: (number|null);
+            caller?: (millrace.ApiQuestion.Caller.$Properties|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ApiQuestion.$Properties;
@@ -1629,6 +1631,34 @@ export namespace millrace {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = millrace.ApiQuestion.Hold.$Properties;
+        }
+        interface ICaller extends millrace.ApiQuestion.Caller.$Properties {
+        }
+        class Caller {
+            constructor(properties?: millrace.ApiQuestion.Caller.$Properties);
+            $unknowns?: Uint8Array[];
+            user: string;
+            account: string;
+            host: string;
+            name: string;
+            node: string;
+            connectionId: number;
+            isServer: boolean;
+            static encode(message: millrace.ApiQuestion.Caller.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiQuestion.Caller & millrace.ApiQuestion.Caller.$Shape;
+        }
+        namespace Caller {
+            interface $Properties {
+                user?: (string|null);
+                account?: (string|null);
+                host?: (string|null);
+                name?: (string|null);
+                node?: (string|null);
+                connectionId?: (number|null);
+                isServer?: (boolean|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = millrace.ApiQuestion.Caller.$Properties;
         }
     }
     interface IHoldId extends millrace.HoldId.$Properties {

@@ -7510,6 +7510,7 @@ export const millrace = $root.millrace = (() => {
         ApiQuestion.prototype.leader = null;
         ApiQuestion.prototype.hold = null;
         ApiQuestion.prototype.deadlineMs = null;
+        ApiQuestion.prototype.caller = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -7530,6 +7531,11 @@ export const millrace = $root.millrace = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(ApiQuestion.prototype, "_deadlineMs", {
             get: $util.oneOfGetter($oneOfFields = ["deadlineMs"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ApiQuestion.prototype, "_caller", {
+            get: $util.oneOfGetter($oneOfFields = ["caller"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         ApiQuestion.encode = function (message, writer, _depth) {
@@ -7557,6 +7563,8 @@ export const millrace = $root.millrace = (() => {
                 $root.millrace.ApiQuestion.Hold.encode(message.hold, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
             if (message.deadlineMs != null && $Object.hasOwnProperty.call(message, "deadlineMs"))
                 writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.deadlineMs);
+            if (message.caller != null && $Object.hasOwnProperty.call(message, "caller"))
+                $root.millrace.ApiQuestion.Caller.encode(message.caller, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7660,6 +7668,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.deadlineMs = reader.uint64();
                         message._deadlineMs = "deadlineMs";
+                        continue;
+                    }
+                case 10: {
+                        if (wireType !== 2)
+                            break;
+                        message.caller = $root.millrace.ApiQuestion.Caller.decode(reader, reader.size(), $undefined, _depth + 1, message.caller);
+                        message._caller = "caller";
                         continue;
                     }
                 }
@@ -7865,6 +7880,154 @@ export const millrace = $root.millrace = (() => {
                 return message;
             };
             return Hold;
+        })();
+        ApiQuestion.Caller = (function() {
+            const Caller = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+            Caller.prototype.user = "";
+            Caller.prototype.account = "";
+            Caller.prototype.host = "";
+            Caller.prototype.name = "";
+            Caller.prototype.node = "";
+            Caller.prototype.connectionId = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Caller.prototype.isServer = false;
+            Caller.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user") && message.user !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.user);
+                if (message.account != null && $Object.hasOwnProperty.call(message, "account") && message.account !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.account);
+                if (message.host != null && $Object.hasOwnProperty.call(message, "host") && message.host !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.host);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.name);
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.node);
+                if (message.connectionId != null && $Object.hasOwnProperty.call(message, "connectionId") && (typeof message.connectionId === "object" ? message.connectionId.low || message.connectionId.high : message.connectionId !== 0))
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.connectionId);
+                if (message.isServer != null && $Object.hasOwnProperty.call(message, "isServer") && message.isServer !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.isServer);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+            Caller.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.millrace.ApiQuestion.Caller();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.user = value;
+                            else
+                                delete message.user;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.account = value;
+                            else
+                                delete message.account;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.host = value;
+                            else
+                                delete message.host;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.connectionId = value;
+                            else
+                                delete message.connectionId;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isServer = value;
+                            else
+                                delete message.isServer;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+            return Caller;
         })();
         return ApiQuestion;
     })();

@@ -7,6 +7,7 @@ import { invalidJson } from '../../base/api/api-errors.ts';
 import { plainJsonError } from '../../base/text/json.ts';
 import type { ConsumerConfig } from '../../consumer/index.ts';
 import { asksForIdentity, originHeaders, readCopied } from '../../sourcing/index.ts';
+import { auditConsumer } from '../audit.ts';
 import { failure, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { describeAfterHandover, describeConsumer } from './consumer-answers.ts';
@@ -35,6 +36,9 @@ async function reset(call: StreamCall): Promise<Answer> {
   if (!history.ok) return history.refusal;
   const result = await call.consumers.reset(name, body.value.seq ?? 0);
   if (!result.ok) return failure(result.error);
+  // A mirror or source begins each session with a reset.
+  if (!asksForIdentity(call.request.headers))
+    auditConsumer(call, 'reset', existing.config, { ackFloor: existing.ackFloor.streamSeq, continuesAt: result.value });
   const info = await Promise.resolve(call.consumers.countedInfo(name)).then(
     (counted) => counted && describeConsumer(call, counted),
     (error: unknown) => describeAfterHandover(call, name, error),

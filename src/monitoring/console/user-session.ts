@@ -19,6 +19,7 @@ const API = '$JS.API.';
 const NO_RESPONDERS = 'NATS/1.0 503';
 const NO_ANSWER = 'JetStream does not answer';
 const STREAM_REPLACED = 'The stream was deleted or created again since the page showed it';
+const CLIENT_NAME = 'Millrace console';
 const INBOX = '_INBOX.console.';
 
 export interface SessionParts {
@@ -47,8 +48,10 @@ export class UserSession {
   readonly #parts: SessionParts;
   /** Empty: requests are for whichever stream has the name. */
   readonly #created: string;
+  readonly #host: string;
 
-  private constructor(identity: Identity, parts: SessionParts, created = '') {
+  private constructor(identity: Identity, host: string, parts: SessionParts, created = '') {
+    this.#host = host;
     this.#created = created;
     this.identity = identity;
     this.#parts = parts;
@@ -62,7 +65,7 @@ export class UserSession {
   ): Promise<UserSession | LoginRefusal> {
     const credentials = readCredentials(authorization);
     if (credentials === undefined) return { user: '', why: 'the request has no credentials' };
-    const options = { ...DEFAULT_OPTIONS, name: 'Millrace console', credentials };
+    const options = { ...DEFAULT_OPTIONS, name: CLIENT_NAME, credentials };
     const attempt = { options, nonce: undefined, host, connectionType: 'STANDARD' as const, tokenMayBeJwt: true };
     return new Promise((resolve) => {
       const timer = parts.runtime.after(CONSOLE_LOGIN_TIMEOUT_MS, () => {
@@ -72,7 +75,7 @@ export class UserSession {
       const withdraw = parts.authenticator.authenticate(attempt, (outcome) => {
         timer.cancel();
         if (outcome.kind === 'refused') resolve(outcome);
-        else if (outcome.identity.maxConnections !== 0) resolve(new UserSession(outcome.identity, parts));
+        else if (outcome.identity.maxConnections !== 0) resolve(new UserSession(outcome.identity, host, parts));
         else resolve({ user: outcome.identity.user, why: 'the account allows no connections' });
       });
     });
@@ -82,7 +85,7 @@ export class UserSession {
   expecting(created: string): UserSession {
     if (created !== '' && parseTimeUs(created) === undefined)
       throw new ConsoleError(400, "A stream's creation time must be a time in RFC 3339");
-    return new UserSession(this.identity, this.#parts, created);
+    return new UserSession(this.identity, this.#host, this.#parts, created);
   }
 
   /**
@@ -183,7 +186,8 @@ export class UserSession {
     const { identity } = this;
     this.#checkSize(message);
     const given = { ...message, subject: byteString(message.subject), reply };
-    const outcome = router.publishAsClient(identity.account, given, identity);
+    const description = { name: CLIENT_NAME, user: identity.user, host: this.#host, lang: '', version: '' };
+    const outcome = router.publishAsClient(identity.account, given, identity, description);
     if (outcome === 'refused') throw notPermitted(message.subject);
     router.flushSoon();
     return outcome === 'taken';

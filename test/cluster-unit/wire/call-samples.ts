@@ -83,6 +83,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       hold: { node: 'n2', id: 2 ** 48 + 5 },
       notBefore: 41,
       deadlineMs: 123_456,
+      caller: { user: 'anna', account: 'A', host: '::1', name: 'script', node: 'n1', connectionId: 7, isServer: true },
       leader: { group, revision: 2, timeoutMs: 1000 },
     },
     {
