@@ -38,6 +38,12 @@ export const FIRST_ROUND_TRIP_DELAY_MS = 1_000;
 export const ROUND_TRIP_DELAY_MS = 30_000;
 export const ROUND_TRIP_TIMEOUT_MS = 10_000;
 
+// CPU profiles
+
+/** The reference server's limit. */
+export const MAX_PROFILE_MS = 15_000;
+export const PROFILE_SAMPLE_MS = 2;
+
 // HTTP and the console
 
 /** How long idle connections stay open. Probes and exporters send a request every few seconds. */

@@ -94,7 +94,10 @@ export class SystemServices {
       const prefix = `$SYS.REQ.SERVER.${server}`;
       this.#answer(`${prefix}.STATSZ`, () => this.#statsz());
       this.#answer(`${prefix}.IDZ`, () => this.#options.header.identity);
-      this.#answer(`${prefix}.PROFILEZ`, () => this.#enveloped({ profile: null, error: 'Profiles are not available' }));
+      this.#answer(`${prefix}.PROFILEZ`, async (body) => {
+        const { takeProfile } = await import('./profile.ts');
+        return this.#enveloped(await takeProfile(body));
+      });
       for (const document of Object.keys(SERVER_DOCUMENTS)) {
         this.#answer(`${prefix}.${document}`, (body) => this.#document(document, parametersOf(document, body)));
       }

@@ -16,6 +16,7 @@ import { PEER_REMOVE } from './operations/remove.ts';
 import { RESCUE } from './operations/rescue.ts';
 import { SET_ASIDE } from './operations/set-aside.ts';
 import { VERIFY } from './operations/verify.ts';
+import { PROFILE } from './profile.ts';
 import { REPORT, WATCH } from './reports/index.ts';
 import { LS, REQUEST } from './system.ts';
 
@@ -60,6 +61,7 @@ export const SERVER = group({
     report: REPORT,
     watch: WATCH,
     request: REQUEST,
+    profile: PROFILE,
     config: CONFIG,
     drain: DRAIN,
     'step-down': STEP_DOWN,
