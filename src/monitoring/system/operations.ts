@@ -3,6 +3,7 @@
  * from it, comparing and checking replicas, following their moves, and continuing without lost nodes or data. They are
  * sent to `$SYS.REQ.SERVER.<id>.MILLRACE.<request>` in the system account.
  */
+import type { Api } from '../../api/index.ts';
 import type { ClusterNode } from '../../cluster/index.ts';
 import { META_GROUP, type GroupHandle, type LogIndex } from '../../raft/index.ts';
 import {
@@ -26,6 +27,7 @@ type Body = Readonly<Record<string, unknown>>;
 type Respond = (body: Body) => object | Promise<object>;
 
 interface RunningNode {
+  readonly api: Pick<Api, 'handledCalls'>;
   readonly cluster: ClusterNode;
   readonly balancer: LeaderBalancer;
   readonly setAside: SetAside;
@@ -70,6 +72,7 @@ export function serveOperations(options: OperationsOptions): void {
     return { stopped: true };
   });
   answer(`${prefix}.UNREPLICATED`, () => unreplicatedStreams(running()?.cluster));
+  answer(`${prefix}.CALLS`, () => ({ calls: running()?.api.handledCalls() ?? [] }));
   answer(`${prefix}.STEPDOWN`, () => stepDown(needed()));
   answer(`${prefix}.DIGESTS`, (body) => digests(needed(), options.systemAccount, body));
   answer(`${prefix}.CHECK`, (body) => checkRecords(needed().cluster, body));

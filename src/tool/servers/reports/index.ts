@@ -1,6 +1,7 @@
 /** Lists the reports that `server report` and `server watch` offer. */
 import { group } from '../../command.ts';
 import { ACCOUNTS } from './accounts.ts';
+import { BUSY } from './busy.ts';
 import { CONNECTIONS } from './connections.ts';
 import { HEALTH } from './health.ts';
 import { JETSTREAM } from './jetstream.ts';
@@ -15,6 +16,7 @@ export const REPORT = group({
     jetstream: once(JETSTREAM),
     connections: once(CONNECTIONS),
     accounts: once(ACCOUNTS),
+    busy: once(BUSY),
     health: once(HEALTH),
     routes: once(ROUTES),
     cpu: once(CPU),
