@@ -5,7 +5,7 @@
  */
 import type { LevelStatus } from '../cluster/index.ts';
 import type { Termination } from '../console/shapes.ts';
-import type { ConsumerInspection, ConsumerProgress } from '../consumer/index.ts';
+import type { ConsumerInspection, ConsumerProgress, DroppedMessages } from '../consumer/index.ts';
 import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../server/index.ts';
 import type { StreamSummary } from '../jetstream/index.ts';
@@ -18,6 +18,8 @@ export interface LoadSources {
   /** Open client connections, in any order. */
   connections(): Iterable<ConnectionFacts>;
   subscriptionCount(): number;
+  /** The name by which consumers know the connection as a worker. Undefined while the node starts. */
+  workerName(connectionId: number): string | undefined;
   /** Counts since the start. */
   refusedLogins(): Readonly<Record<LoginRefusal, number>>;
   refusedPublishes(): Readonly<Record<PublishRefusal, number>>;
@@ -221,6 +223,12 @@ export interface ConsumerLoad {
   readonly ackFloorSeq: number;
   /** The message that the consumer waits for, because no replica can read it now. */
   readonly unreadableSeq?: number | undefined;
+  /** Undefined: no limit has removed an unfinished message. */
+  readonly dropped?: (DroppedMessages & { readonly secondsAgo: number }) | undefined;
+  /** See `ConsumerAges`. They are only known on the leader, and not for consumers that end with their client. */
+  readonly oldestOpenSeconds?: number | undefined;
+  readonly oldestUndeliveredSeconds?: number | undefined;
+  readonly heldSeconds?: number | undefined;
   /** Undefined: the consumer has no job settings. */
   readonly jobs?: JobLoad | undefined;
 }

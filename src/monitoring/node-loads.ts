@@ -3,7 +3,7 @@ import { describeCopy } from '../base/api/copy-progress.ts';
 import { consumerGroupName } from '../api/index.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
-import type { ConsumerInfo } from '../consumer/index.ts';
+import type { ConsumerInfo, ConsumerSet } from '../consumer/index.ts';
 import type { GroupId, GroupStatus, Role } from '../raft/index.ts';
 import { expiryOf, type FrontEnd } from '../server/index.ts';
 import { configuredListeners } from '../config/index.ts';
@@ -52,6 +52,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       for (const connection of frontEnd.connections()) yield openConnection(connection);
     },
     subscriptionCount: () => subscriptionCount(frontEnd),
+    workerName: (connectionId) => running()?.service.requests.workerName(connectionId),
     refusedLogins: () => frontEnd.refusals.logins,
     refusedPublishes: () => frontEnd.refusals.publishes,
     storage: () => {
@@ -203,12 +204,12 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
 
 function* consumerLoads(
   { service }: RunningJetStream,
-  { assignment }: LocalStream,
+  { assignment, consumers }: LocalStream,
   infos: Iterable<ConsumerInfo>,
 ): Iterable<ConsumerLoad> {
   const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
   const { runtime } = service.requests.backend;
-  for (const info of infos) yield consumerLoad(info, isOfBroker, runtime.wallUs());
+  for (const info of infos) yield consumerLoad(info, consumers, isOfBroker, runtime.wallUs());
 }
 
 function* recordedInfos({ consumers }: LocalStream): Iterable<ConsumerInfo> {
@@ -264,15 +265,20 @@ function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[]
   }));
 }
 
-function consumerLoad(info: ConsumerInfo, isOfBroker: boolean, nowUs: number): ConsumerLoad {
-  const { config, workers } = info;
+function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: boolean, nowUs: number): ConsumerLoad {
+  const { config, workers, dropped } = info;
   const isPush = config.deliverSubject !== '';
   const hasPace = config.jobs?.rate !== undefined || config.replayPolicy === 'original';
   const exempt = Math.min(info.jobs?.numDelayed ?? 0, config.jobs?.maxDelayed ?? 0);
+  const isLasting = outlastsClient(config, isOfBroker) || nowUs - info.createdUs >= LASTING_AFTER_MS * US_PER_MS;
+  // The broker has a consumer for each device, and most of those may sleep with messages that wait.
+  const hasAges = isLasting && !isOfBroker && info.numPending + info.numAckPending > 0;
+  const ages = hasAges ? consumers.ages(info.name) : undefined;
+  const secondsSince = (timeUs: number): number => Math.max(0, Math.floor((nowUs - timeUs) / 1e6));
   return {
     name: info.name,
     createdUs: info.createdUs,
-    isLasting: outlastsClient(config, isOfBroker) || nowUs - info.createdUs >= LASTING_AFTER_MS * US_PER_MS,
+    isLasting,
     isPaused: (config.pauseUntilUs ?? 0) > nowUs,
     isPush,
     isBound: info.pushBound,
@@ -292,6 +298,10 @@ function consumerLoad(info: ConsumerInfo, isOfBroker: boolean, nowUs: number): C
     deliveredSeq: info.delivered.streamSeq,
     ackFloorSeq: info.ackFloor.streamSeq,
     unreadableSeq: info.unavailableSeq,
+    dropped: dropped && { ...dropped, secondsAgo: secondsSince(dropped.lastUs) },
+    oldestOpenSeconds: ages?.oldestOpenUs && secondsSince(ages.oldestOpenUs),
+    oldestUndeliveredSeconds: ages?.oldestUndeliveredUs && secondsSince(ages.oldestUndeliveredUs),
+    heldSeconds: ages?.longestHeldMs && Math.floor(ages.longestHeldMs / 1000),
     jobs: jobLoad(info),
   };
 }

@@ -12,6 +12,10 @@ export const ELECTION_GRACE_MS = 20 * FAILOVER_MS;
 export const SLOW_AFTER_S = 10;
 /** A consumer that makes no progress for a shorter time may only have no client that fetches messages at the moment. */
 export const STUCK_AFTER_S = 60;
+/** A worker that has had one message for this long may hang. The alert waits longer. */
+export const HELD_LONG_S = 300;
+/** For so long after a drop, its consumer counts as in trouble. The alert uses the same time. */
+export const RECENT_DROP_S = 900;
 
 // Measuring
 

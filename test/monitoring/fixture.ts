@@ -291,6 +291,7 @@ export function loads({ streams: given, ...more }: Partial<LoadSources> = {}): L
     metaLeader: () => ({ name: 'n1' }),
     metaRole: () => 'leader',
     applyLevel: () => ({ level: 9, newest: 10, holders: [{ node: 'n3' as NodeId, reason: 'down' }] }),
+    workerName: (connectionId) => `abcdefgh${connectionId}`,
     apiCalls: (account = 'all') => ({ total: 0, errors: 0, inflight: 0, ...API_CALLS[account] }),
     linearizableGets: () => ({ confirmed: 5, refused: 1, questions: 2 }),
     *streams() {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import type { TimestampUs } from '../../src/base/brand.ts';
 import { SystemRuntime } from '../../src/base/runtime.ts';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { Surveyor } from '../../src/monitoring/prometheus/survey.ts';
@@ -73,6 +74,10 @@ const everything = sources({
               waiting: 2,
               jobs: JOBS,
               unreadableSeq: 7,
+              dropped: { count: 6, cause: 'age', lastUs: 1 as TimestampUs, secondsAgo: 60 },
+              oldestOpenSeconds: 30,
+              oldestUndeliveredSeconds: 20,
+              heldSeconds: 10,
             }),
           ],
         }),

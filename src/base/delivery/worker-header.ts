@@ -4,6 +4,9 @@
  */
 
 export const WORKER_HEADER = 'Millrace-Worker';
+/** A connection's name as a worker is a token of this length, which differs between the runs of all nodes, and its id. */
+export const RUN_TOKEN_LENGTH = 8;
+const CONNECTION_NAME = new RegExp(`^[A-Za-z0-9]{${RUN_TOKEN_LENGTH}}\\d+$`);
 const BLOCK_START = `NATS/1.0\r\n${WORKER_HEADER}: `;
 const CR = 0x0d;
 const LF = 0x0a;
@@ -19,4 +22,9 @@ export function workerIn(headers: Buffer): string {
   const end = headers.indexOf(LF, BLOCK_START.length) - 1;
   const isNamed = headers[end] === CR && headers.toString('latin1', 0, BLOCK_START.length) === BLOCK_START;
   return isNamed ? headers.toString('latin1', BLOCK_START.length, end) : '';
+}
+
+/** False for the inbox that stands in for an unknown connection. */
+export function namesConnection(worker: string): boolean {
+  return CONNECTION_NAME.test(worker);
 }

@@ -26,6 +26,8 @@ export class AckPending {
   #deliveringNodes = EMPTY_LISTS;
   /** Replicated time in milliseconds at which the ack wait began: the last delivery or `+WPI`. */
   #deliveredMs = EMPTY;
+  /** Like that, but no `+WPI` moves it. Checkpoints lack it, so after a restore it is as late as the ack wait's start. */
+  #attemptMs = EMPTY;
   /** Time at which the message was stored; 0 if this node doesn't know it. */
   #messageUs = EMPTY;
   /** Delivery attempts; 0 marks a dead entry. */
@@ -77,6 +79,11 @@ export class AckPending {
     return this.#deliveredMs[position]!;
   }
 
+  /** When the latest attempt began. */
+  attemptMsAt(position: number): number {
+    return this.#attemptMs[position]!;
+  }
+
   attemptsAt(position: number): number {
     return this.#attempts[position]!;
   }
@@ -115,7 +122,7 @@ export class AckPending {
     const at = isLast ? this.#tail++ : this.#openGap(seq);
     this.#seqs[at] = seq;
     this.#firstDeliveries[at] = firstDelivery;
-    this.#deliveredMs[at] = deliveredMs;
+    this.#deliveredMs[at] = this.#attemptMs[at] = deliveredMs;
     this.#messageUs[at] = messageUs;
     this.#attempts[at] = attempts;
     if (++this.#size > this.#peak) this.#peak = this.#size;
@@ -154,6 +161,7 @@ export class AckPending {
     this.#lastDeliveries.copyWithin(to, start, end);
     this.#deliveringNodes.copyWithin(to, start, end);
     this.#deliveredMs.copyWithin(to, start, end);
+    this.#attemptMs.copyWithin(to, start, end);
     this.#messageUs.copyWithin(to, start, end);
     this.#attempts.copyWithin(to, start, end);
   }
@@ -214,7 +222,8 @@ export class AckPending {
     const isOversized = capacity > MAX_KEPT_CAPACITY || (capacity > MIN_FREED_CAPACITY && this.#peak * 8 < capacity);
     this.#peak = 0;
     if (!isOversized) return;
-    this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#deliveredMs = this.#messageUs = EMPTY;
+    this.#seqs = this.#firstDeliveries = this.#lastDeliveries = this.#messageUs = EMPTY;
+    this.#deliveredMs = this.#attemptMs = EMPTY;
     this.#deliveringNodes = EMPTY_LISTS;
     this.#attempts = EMPTY_COUNTS;
   }
@@ -232,6 +241,11 @@ export class AckPending {
     this.#deliveredMs[position] = deliveredMs;
   }
 
+  /** The message is sent anew, as the same attempt or the next. */
+  sendAt(position: number, deliveredMs: number): void {
+    this.#deliveredMs[position] = this.#attemptMs[position] = deliveredMs;
+  }
+
   clone(): AckPending {
     const copy = new AckPending();
     if (this.#size === 0) return copy;
@@ -241,6 +255,7 @@ export class AckPending {
     copy.#lastDeliveries = this.#lastDeliveries.slice(head, tail);
     copy.#deliveringNodes = this.#deliveringNodes.slice(head, tail);
     copy.#deliveredMs = this.#deliveredMs.slice(head, tail);
+    copy.#attemptMs = this.#attemptMs.slice(head, tail);
     copy.#messageUs = this.#messageUs.slice(head, tail);
     copy.#attempts = this.#attempts.slice(head, tail);
     copy.#tail = tail - head;
@@ -259,6 +274,7 @@ export class AckPending {
     const lastDeliveries = grow ? new Float64Array(next) : this.#lastDeliveries;
     const deliveringNodes = grow ? new Array<string>(next).fill(NO_DELIVERING_NODES) : this.#deliveringNodes;
     const deliveredMs = grow ? new Float64Array(next) : this.#deliveredMs;
+    const attemptMs = grow ? new Float64Array(next) : this.#attemptMs;
     const messageUs = grow ? new Float64Array(next) : this.#messageUs;
     const attempts = grow ? new Uint32Array(next) : this.#attempts;
     let to = 0;
@@ -269,6 +285,7 @@ export class AckPending {
       lastDeliveries[to] = this.#lastDeliveries[at]!;
       deliveringNodes[to] = this.#deliveringNodes[at]!;
       deliveredMs[to] = this.#deliveredMs[at]!;
+      attemptMs[to] = this.#attemptMs[at]!;
       messageUs[to] = this.#messageUs[at]!;
       attempts[to] = this.#attempts[at]!;
       to++;
@@ -278,6 +295,7 @@ export class AckPending {
     this.#lastDeliveries = lastDeliveries;
     this.#deliveringNodes = deliveringNodes;
     this.#deliveredMs = deliveredMs;
+    this.#attemptMs = attemptMs;
     this.#messageUs = messageUs;
     this.#attempts = attempts;
     this.#head = 0;

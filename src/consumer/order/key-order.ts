@@ -83,6 +83,11 @@ export class KeyOrder {
     return this.#keyQueues.summary();
   }
 
+  /** The key that message `seq` holds or waits for. Undefined if it is not looked up yet, or the order is off. */
+  knownKey(seq: number): string | undefined {
+    return this.#by && this.#keyQueues.keyOf(seq);
+  }
+
   blockedKeys(limit: number): BlockedKey[] {
     return this.#keyQueues.blocked(limit);
   }

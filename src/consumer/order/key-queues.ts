@@ -52,6 +52,10 @@ export class KeyQueues {
     this.#maxHolders = maxHolders;
   }
 
+  keyOf(seq: number): string | undefined {
+    return this.#queuedBySeq.get(seq)?.keyQueue.key;
+  }
+
   /** True if a new message of `key` must wait. */
   isBusy(key: string): boolean {
     const keyQueue = this.#keyQueues.get(key);

@@ -3,12 +3,9 @@
  */
 import { randomToken } from '../../base/text/random-token.ts';
 import type { Runtime } from '../../base/runtime.ts';
-import { withWorker } from '../../base/delivery/worker-header.ts';
+import { RUN_TOKEN_LENGTH, withWorker } from '../../base/delivery/worker-header.ts';
 import { ImportedPublisher, type Publication, type Publisher } from '../../router/index.ts';
 import { copyParts } from './consumer-frames.ts';
-
-/** Length of the part of a name that differs between nodes, and between the runs of a node. */
-const RUN_TOKEN_LENGTH = 8;
 
 export class WorkerNames {
   readonly #runToken: string;
@@ -23,11 +20,13 @@ export class WorkerNames {
     return copyParts(pull, withWorker(headers, this.#nameOf(publisher)));
   }
 
+  ofConnection(id: number): string {
+    return `${this.#runToken}${id}`;
+  }
+
   /** Empty for a leaf link, which doesn't tell its clients apart. */
   #nameOf(publisher: Publisher): string {
     if (publisher instanceof ImportedPublisher) return this.#nameOf(publisher.original);
-    return publisher.leaf === undefined && publisher.connectionId > 0
-      ? `${this.#runToken}${publisher.connectionId}`
-      : '';
+    return publisher.leaf === undefined && publisher.connectionId > 0 ? this.ofConnection(publisher.connectionId) : '';
   }
 }

@@ -130,7 +130,7 @@ export class Views {
     const inspection = this.#inspect(request);
     if (inspection === undefined) return [];
     const nowUs = this.#sources.nowUs();
-    const outstanding = inspection.outstanding.map(({ storedUs, ...message }): OutstandingMessage => ({
+    const outstanding = inspection.outstanding.map(({ storedUs, key: _withheld, ...message }): OutstandingMessage => ({
       ...message,
       ageSeconds: Math.max(0, (nowUs - storedUs) / 1e6),
     }));

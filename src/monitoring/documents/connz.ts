@@ -49,6 +49,8 @@ const ORDERS: Readonly<Record<string, Order>> = {
   reason: byReason,
 };
 
+/** Chooses connections by the names in a list of open jobs (base/api/open-jobs.ts), with commas between them. */
+const WORKERS = 'millrace_workers';
 const CLOSED_ONLY = new Set(['stop', 'reason']);
 
 /** @throws {BadParameter} */
@@ -67,7 +69,10 @@ export function connz(sources: MonitoringSources, query: Query) {
     total: matching.length,
     offset: page.offset,
     limit: page.limit,
-    connections: LazyList.of(shown, (connection) => describe(connection, nowUs, options)),
+    connections: LazyList.of(shown, (connection) => ({
+      ...describe(connection, nowUs, options),
+      ...(query.text(WORKERS) !== '' && { millrace_worker: sources.workerName(connection.cid) }),
+    })),
   };
 }
 
@@ -76,6 +81,7 @@ function select(sources: MonitoringSources, query: Query, cid: number): readonly
   const order = readOrder(query, state);
   const nowUs = sources.nowUs();
   const [user, account, mqttClient] = [query.text('user'), query.text('acc'), query.text('mqtt_client')];
+  const workers = query.text(WORKERS) === '' ? undefined : new Set(query.text(WORKERS).split(','));
   const all = [
     ...(state === 'closed' ? [] : [...sources.connections(), ...sources.leafConnections()]),
     ...(state === 'open' ? [] : sources.closedConnections()),
@@ -84,6 +90,7 @@ function select(sources: MonitoringSources, query: Query, cid: number): readonly
     .filter(
       (connection) =>
         (cid === 0 || connection.cid === cid) &&
+        workers?.has(sources.workerName(connection.cid) ?? '') !== false &&
         (user === '' || connection.user === user) &&
         (account === '' || connection.account === account) &&
         (mqttClient === '' || connection.mqttClient === mqttClient),

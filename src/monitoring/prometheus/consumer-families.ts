@@ -32,6 +32,26 @@ export const CONSUMER_FAMILIES: readonly Family[] = [
       'How long messages have been due while workers made no progress; 0 while they wait on purpose.',
       ({ stuckSeconds }) => stuckSeconds,
     ],
+    millrace_consumer_oldest_open_seconds: [
+      'Age of the oldest message that waits for an ack; only while there is one.',
+      ({ load }) => load.oldestOpenSeconds,
+    ],
+    millrace_consumer_oldest_undelivered_seconds: [
+      'Age of the oldest message that was never delivered; only while there is one.',
+      ({ load }) => load.oldestUndeliveredSeconds,
+    ],
+    millrace_consumer_held_seconds: [
+      'Longest time for which a worker has had a message in its present attempt; only while a worker has one.',
+      ({ load }) => load.heldSeconds,
+    ],
+    millrace_consumer_dropped_messages_total: [
+      'Messages that a limit or an age removed before the durable consumer had finished them; only if there are any.',
+      ({ load }) => load.dropped?.count,
+    ],
+    millrace_consumer_since_drop_seconds: [
+      'Time since the latest of those messages was removed.',
+      ({ load }) => load.dropped?.secondsAgo,
+    ],
     millrace_consumer_unreadable_sequence: [
       'The message that the consumer waits for, because no replica can read it now; only while there is one.',
       ({ load }) => load.unreadableSeq,

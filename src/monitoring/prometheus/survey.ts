@@ -5,7 +5,7 @@
 import type { Runtime } from '../../base/runtime.ts';
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import { WITHHELD } from '../../base/text/withheld.ts';
-import { STUCK_AFTER_S } from '../time-limits.ts';
+import { HELD_LONG_S, RECENT_DROP_S, STUCK_AFTER_S } from '../time-limits.ts';
 import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
 import { fullness } from '../loads.ts';
 import { Watch, type Track } from '../watch.ts';
@@ -25,6 +25,7 @@ const MAX_NAMED_BYTES = 25 * 1024;
 const SERIES_BYTES = 56;
 const SERIES_PER_STREAM = 5;
 const SERIES_PER_CONSUMER = 5;
+const SERIES_FOR_DROPS = 2;
 const SERIES_FOR_ORDER = 3;
 const SERIES_FOR_DEAD_LETTERS = 4;
 /** If less than this is left, the search for more series that fit ends. */
@@ -168,7 +169,7 @@ export class Surveyor {
     const stuckSeconds = this.#watch.stuckSeconds(track, load);
     const waitsForAcks = load.maxAckPending > 0 && load.ackPending >= load.maxAckPending;
     const isStuck = stuckSeconds >= STUCK_AFTER_S || load.unreadableSeq !== undefined;
-    const weight = weightOf(track, isStuck || waitsForAcks || isTroubledQueue(load));
+    const weight = weightOf(track, isStuck || waitsForAcks || isTroubledQueue(load) || risksWork(load));
     return { item: { stream, load, stuckSeconds }, track, weight, size: load.pending };
   }
 }
@@ -201,6 +202,10 @@ export function isTroubled({ isOffline, keepsUp }: ReplicaLoad['followers'][numb
 
 function isTroubledQueue({ jobs }: ConsumerLoad): boolean {
   return jobs?.order?.fullestKeyMessages !== undefined || jobs?.deadLetters?.isFailing === true;
+}
+
+function risksWork({ dropped, heldSeconds = 0 }: ConsumerLoad): boolean {
+  return heldSeconds >= HELD_LONG_S || (dropped !== undefined && dropped.secondsAgo < RECENT_DROP_S);
 }
 
 function isUnhealthy({ isHere, replica }: StreamLoad): boolean {
@@ -245,12 +250,15 @@ function seriesBytes(labels: Labels, count: number): number {
   return (Buffer.byteLength(JSON.stringify(labels)) - jsonOnly + SERIES_BYTES) * count;
 }
 
-function consumerBytes(labels: Labels, { jobs }: ConsumerLoad): number {
-  if (jobs === undefined) return seriesBytes(labels, SERIES_PER_CONSUMER);
+function consumerBytes(labels: Labels, load: ConsumerLoad): number {
+  const { jobs, dropped, oldestOpenSeconds, oldestUndeliveredSeconds, heldSeconds } = load;
+  const ages = [oldestOpenSeconds, oldestUndeliveredSeconds, heldSeconds].filter((age) => age !== undefined).length;
+  const plain = SERIES_PER_CONSUMER + ages + (dropped ? SERIES_FOR_DROPS : 0);
+  if (jobs === undefined) return seriesBytes(labels, plain);
   const { order, deadLetters } = jobs;
   const ofJobs = 1 + (order ? SERIES_FOR_ORDER : 0) + (deadLetters ? SERIES_FOR_DEAD_LETTERS : 0);
   const ofKey = order?.fullestKeyMessages !== undefined ? seriesBytes({ ...labels, key: WITHHELD }, 1) : 0;
-  return seriesBytes(labels, SERIES_PER_CONSUMER + ofJobs) + ofKey;
+  return seriesBytes(labels, plain + ofJobs) + ofKey;
 }
 
 function streamBytes(labels: Labels, replica: ReplicaLoad): number {

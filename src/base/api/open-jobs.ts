@@ -1,0 +1,20 @@
+/** The header with which `CONSUMER.INFO` also lists the messages that wait for an ack, and the form of that list. */
+
+/** The number of messages to list, oldest first. Other servers ignore it. */
+export const OPEN_JOBS_HEADER = 'Millrace-Open-Jobs';
+export const MAX_OPEN_JOBS = 1000;
+
+/** An element of `millrace.open_jobs`. Durations are in nanoseconds. */
+export interface OpenJobJson {
+  readonly seq: number;
+  readonly attempts: number;
+  /** Since the message was stored. */
+  readonly age: number;
+  /** Since the present attempt began. Missing while the message waits for the next one. */
+  readonly held?: number | undefined;
+  /** Until the ack wait or the delay ends. */
+  readonly due_in?: number | undefined;
+  readonly key?: string | undefined;
+  /** `CONNZ` finds the connection by this, with the option `millrace_workers`. */
+  readonly worker?: string | undefined;
+}
