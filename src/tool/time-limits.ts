@@ -26,6 +26,8 @@ export const SERVICES_SILENCE_MS = 300;
 export const SEND_STEP_MS = 5;
 /** Time limit for the message that checks the way from sender to receiver. */
 export const PROBE_MS = 1000;
+/** The search for the workers of open jobs ends when no further server has answered for this long. */
+export const WORKER_SEARCH_MS = 500;
 export const BENCH_CONSUMER_LIFE_NS = 60e9;
 export const BENCH_HEARTBEAT_NS = 5e9;
 

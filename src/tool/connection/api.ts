@@ -23,6 +23,7 @@ export interface PartialList<T> {
   readonly silent: readonly string[];
 }
 
+type Headers = Readonly<Record<string, string>>;
 type Lists<T> = Readonly<Record<string, readonly T[] | null | undefined>>;
 
 export interface ApiOptions {
@@ -86,10 +87,11 @@ export class ApiClient {
    * Sends a request. `call` is its subject without the prefix, `T` the documented type of the answer.
    * @throws {ApiError} if the answer is an error
    */
-  async request<T>(call: string, body?: unknown): Promise<T & { readonly type: string }> {
+  async request<T>(call: string, body?: unknown, further?: Headers): Promise<T & { readonly type: string }> {
     const payload = body === undefined ? '' : JSON.stringify(body);
     const { condition } = this.#options;
-    const options = { timeout: this.#timeoutMs, ...(condition && { headers: await headersOf(condition) }) };
+    const headers = (condition ?? further) && (await headersOf(condition, further));
+    const options = { timeout: this.#timeoutMs, ...(headers && { headers }) };
     this.#trace(`>>> ${this.#prefix}.${call} ${payload}`);
     const message = await this.connection
       .request(`${this.#prefix}.${call}`, payload, options)
@@ -131,8 +133,10 @@ export class ApiClient {
   }
 }
 
-async function headersOf(condition: Condition): Promise<MsgHdrs> {
+async function headersOf(condition: Condition | undefined, further: Headers = {}): Promise<MsgHdrs> {
   const made = (await import('@nats-io/transport-node')).headers();
+  for (const [name, value] of Object.entries(further)) made.set(name, value);
+  if (condition === undefined) return made;
   if ('created' in condition) made.set(IF_CREATED_HEADER, condition.created);
   else made.set(IF_MIRROR_HEADER, 'true');
   return made;

@@ -5,6 +5,7 @@ import { CLUSTER, PAUSE, RESET, RESUME, UNPIN } from './control.ts';
 import { FIND } from './find.ts';
 import { GRAPH } from './graph.ts';
 import { INFO, LS, REPORT, STATE } from './list-and-info.ts';
+import { JOBS } from './open-jobs.ts';
 import { NEXT, SUB } from './receive.ts';
 import { REDRIVE } from './redrive.ts';
 
@@ -18,6 +19,7 @@ export const CONSUMER = group({
     report: REPORT,
     find: FIND,
     state: STATE,
+    jobs: JOBS,
     graph: GRAPH,
     next: NEXT,
     sub: SUB,

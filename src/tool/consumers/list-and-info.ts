@@ -7,14 +7,21 @@ import { leadersTable } from '../streams/list-and-info.ts';
 import { formatCount, formatTime } from '../units.ts';
 import { consumerInfo, NAME, STREAM } from './configure.ts';
 import { consumerText, stateText } from './info-text.ts';
+import { infoWithJobs, jobsText } from './open-jobs.ts';
+
+const JOBS_IN_INFO = 5;
 
 export const INFO = command({
   summary: 'Show the configuration and state of a consumer',
   parameters: { stream: STREAM, consumer: NAME },
   examples: ['consumer info ORDERS worker'],
   run: async ({ stream, consumer }, context) => {
-    const info = await consumerInfo(await context.api(), stream, consumer);
-    await context.output.document(info, () => consumerText(info, context.output));
+    const { output } = context;
+    const { info, jobs = [] } = await infoWithJobs(context, `${stream}.${consumer}`, output.json ? 0 : JOBS_IN_INFO);
+    await output.document(
+      info,
+      () => consumerText(info, output) + (jobs.length > 0 ? `\n${jobsText(info, jobs, output)}` : ''),
+    );
   },
 });
 
