@@ -28,6 +28,8 @@ export const SEND_STEP_MS = 5;
 export const PROBE_MS = 1000;
 /** The search for the workers of open jobs ends when no further server has answered for this long. */
 export const WORKER_SEARCH_MS = 500;
+/** `server check` fails for so long after a consumer's messages were dropped, as the alert does. */
+export const RECENT_DROP_MS = 900_000;
 export const BENCH_CONSUMER_LIFE_NS = 60e9;
 export const BENCH_HEARTBEAT_NS = 5e9;
 

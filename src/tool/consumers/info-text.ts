@@ -4,6 +4,7 @@ import type { Fact, Output } from '../output/index.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
 import { lastActive } from './activity.ts';
+import { droppedOf } from './dropped.ts';
 import { jobFacts, jobStateFacts } from './job-options.ts';
 
 export function consumerText(info: ConsumerInfo, output: Output): string {
@@ -110,6 +111,7 @@ function state(info: Omit<ConsumerInfo, 'config'>): readonly Fact[] {
     ['Redelivered', formatCount(info.num_redelivered)],
     ['Waiting pulls', formatCount(info.num_waiting)],
     ['Unprocessed', formatCount(info.num_pending)],
+    ['Dropped unfinished', droppedOf(info)?.text],
     ...jobStateFacts(info),
     ['Paused', info.paused === true ? `for another ${formatDuration(fromNanos(info.pause_remaining))}` : undefined],
   ];

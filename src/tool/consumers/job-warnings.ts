@@ -4,13 +4,17 @@ import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { settingInForce } from '../streams/settings.ts';
 import { activeIn } from '../../base/api/setting-keys.ts';
+import { expiryWarning } from './dropped.ts';
 
-export async function warnAboutJobs(context: Context, { config }: ConsumerInfo): Promise<void> {
+export async function warnAboutJobs(context: Context, { config, stream_name: name }: ConsumerInfo): Promise<void> {
   const { metadata, max_deliver: maxDeliver = -1 } = config;
-  if (activeIn(metadata).length === 0) return;
   const warn = (text: string): void => {
     context.note(`Warning: ${text}`);
   };
+  const stream = config.durable_name === undefined ? undefined : await visibleStream(context, name);
+  const expiry = stream && expiryWarning(stream.config, config);
+  if (expiry !== undefined) warn(expiry);
+  if (activeIn(metadata).length === 0) return;
   if (config.deliver_subject === undefined && settingInForce(metadata, 'max_per_worker') === undefined) {
     warn(
       'clients prefetch many jobs, and --ack-wait runs in their buffers. Set --max-per-worker to what a worker runs at once.',
@@ -24,6 +28,12 @@ export async function warnAboutJobs(context: Context, { config }: ConsumerInfo):
   if (await lacksStream(await context.api(), prefix)) {
     warn(`no stream takes the dead letters. Add one with --subjects "${prefix}.>" --accept-dead-letters.`);
   }
+}
+
+/** A user who may not ask for the stream has still changed the consumer, and gets no warning. */
+async function visibleStream(context: Context, name: string): Promise<StreamInfo | undefined> {
+  context.ignoreComplaints(`STREAM.INFO.${name}`);
+  return (await context.api()).request<StreamInfo>(`STREAM.INFO.${name}`).catch(() => undefined);
 }
 
 async function lacksStream(api: ApiClient, prefix: string): Promise<boolean> {

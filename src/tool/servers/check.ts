@@ -2,8 +2,9 @@
 import type { ConsumerInfo, JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
+import { droppedOf } from '../consumers/dropped.ts';
 import type { Context } from '../context.ts';
-import { describe, ToolError } from '../failure.ts';
+import { describe, isForbidden, ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
 import { integer, nonEmpty, text, withDefault, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
@@ -46,7 +47,7 @@ type Limits = Input<typeof LIMITS>;
 export const CHECK = command({
   summary: 'Check that the server answers, and that all streams have a leader and current replicas',
   details:
-    'The exit code is 1 if a check fails. An unfinished upgrade gets a warning, and so does a stream with one replica in a cluster.',
+    'The exit code is 1 if a check fails, as it does for 15 minutes after a limit has removed messages that a durable consumer had not finished. Earlier losses get a warning, and so do an unfinished upgrade, and a stream with one replica in a cluster.',
   parameters: LIMITS,
   examples: ['server check', 'server check --stream ORDERS --max-pending 10000', 'server check --json'],
   run: async (limits, context) => {
@@ -76,7 +77,10 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
     checks.push(...silent.map((name) => unanswered(`stream ${name}`)));
     for (const stream of found) {
       checks.push(checkStream(stream, limits));
-      checks.push(...(await consumerChecks(api, stream.config.name, limits)));
+      const hasLimits = (limits.maxPending ?? limits.maxAckPending) !== undefined;
+      checks.push(
+        ...(await (hasLimits ? consumerChecks(api, stream.config.name, limits) : dropChecks(context, stream))),
+      );
     }
   } catch (error) {
     checks.push({ what: 'JetStream', ok: false, detail: describe(error) });
@@ -101,19 +105,47 @@ async function streamsOf(api: ApiClient, { stream }: Limits): Promise<PartialLis
 
 async function consumerChecks(api: ApiClient, stream: string, limits: Limits): Promise<readonly Check[]> {
   const { maxPending = Infinity, maxAckPending = Infinity } = limits;
-  if (maxPending === Infinity && maxAckPending === Infinity) return [];
   try {
     const { found, silent } = await api.partialList<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
-    const answered = found.map(({ name, num_pending: pending, num_ack_pending: unacknowledged, cluster }) => {
+    const answered = found.map((info) => {
+      const { name, num_pending: pending, num_ack_pending: unacknowledged, cluster } = info;
       const detail = `${formatCount(pending)} unprocessed, ${formatCount(unacknowledged)} outstanding acks`;
       const leads = cluster === undefined || cluster.leader !== undefined;
       const ok = leads && pending <= maxPending && unacknowledged <= maxAckPending;
-      return { what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' };
+      return withDrops({ what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' }, info);
     });
     return [...answered, ...silent.map((name) => unanswered(`consumer ${stream} ${name}`))];
   } catch (error) {
     return [{ what: `consumers of ${stream}`, ok: false, detail: describe(error) }];
   }
+}
+
+/** Lists only the consumers with dropped messages. The user has not asked for consumers, and may not be allowed to. */
+async function dropChecks(context: Context, { config, state, cluster }: StreamInfo): Promise<readonly Check[]> {
+  const api = await context.api();
+  const isLed = cluster === undefined || cluster.leader !== undefined;
+  if (!api.isOurs || !isLed || state.consumer_count === 0 || config.name.startsWith('$MQTT_')) return [];
+  const call = `CONSUMER.LIST.${config.name}`;
+  context.ignoreComplaints(call);
+  try {
+    const { found } = await api.partialList<ConsumerInfo>(call, 'consumers');
+    const checkOf = (info: ConsumerInfo): Check => {
+      const detail = `${formatCount(info.num_pending)} unprocessed`;
+      return withDrops({ what: `consumer ${config.name} ${info.name}`, ok: true, detail }, info);
+    };
+    return found.filter((info) => droppedOf(info) !== undefined).map(checkOf);
+  } catch (error) {
+    const warning = describe(error);
+    return isForbidden(error)
+      ? []
+      : [{ what: `consumers of ${config.name}`, ok: true, detail: 'not checked', warning }];
+  }
+}
+
+function withDrops(check: Check, info: ConsumerInfo): Check {
+  const dropped = droppedOf(info);
+  if (dropped === undefined || info.stream_name.startsWith('$MQTT_')) return check;
+  return { ...check, ok: check.ok && !dropped.isRecent, warning: `dropped unfinished: ${dropped.text}` };
 }
 
 function checkStream({ config, cluster, state, mirror, sources }: StreamInfo, { maxLag }: Limits): Check {

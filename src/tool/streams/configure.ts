@@ -3,6 +3,7 @@ import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
+import { fullQueueWarning } from '../consumers/dropped.ts';
 import type { Context } from '../context.ts';
 import { apiCode, STREAM_NOT_FOUND, UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
@@ -65,6 +66,7 @@ async function create(
   });
   checkSwitchedOff(config.name, info.config.metadata, settingsOf(input));
   await context.output.document(info, () => `Created.\n\n${streamText(info, context.output)}`);
+  warnIfItDrops(context, info);
 }
 
 export const EDIT = command({
@@ -123,6 +125,12 @@ export async function editStream(
     await context.caution('Messages that no consumer needs are removed.', force);
   const info = await update(context, after, pedantic);
   await context.output.document(info, () => text(info));
+  if (fullQueueWarning(before) === undefined) warnIfItDrops(context, info);
+}
+
+function warnIfItDrops(context: Context, { config }: StreamInfo): void {
+  const warning = fullQueueWarning(config);
+  if (warning !== undefined) context.note(`Warning: ${warning}`);
 }
 
 async function update(context: Context, config: StreamDocument, pedantic = false): Promise<StreamInfo> {

@@ -5,6 +5,7 @@
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { isPinned, lastActive } from '../../consumers/activity.ts';
 import { consumerInfo } from '../../consumers/configure.ts';
+import { droppedOf } from '../../consumers/dropped.ts';
 import { duration, flag, integer, nameArgument, optional, text } from '../../parameters/index.ts';
 import { formatAge, formatCount } from '../../units.ts';
 import { checkCommand } from './check-command.ts';
@@ -67,6 +68,8 @@ export const CONSUMER = checkCommand({
         () => `last ${words} ${formatAge(silentMs)} ago`,
       );
     }
+    const dropped = droppedOf(info);
+    if (dropped?.isRecent === true) findings.criticals.push(`dropped unfinished: ${dropped.text}`);
     if (bounds.pinned && !isPinned(info)) findings.criticals.push('no client is pinned in one of its groups');
   },
 });
