@@ -16,6 +16,9 @@ export interface ViewRows {
   /** Connections that receive some of the asked subjects. */
   readonly subscribers: ConnectionRow & { readonly subjects: readonly string[] };
   readonly blockedKeys: BlockedKeyRow;
+  readonly jobKeys: { readonly seq: number; readonly key?: string };
+  /** Connections that are one of the asked workers. */
+  readonly workers: ConnectionRow & { readonly worker: string };
   /** One row from each server that has recorded something. */
   readonly history: HistoryRow;
 }
@@ -50,6 +53,7 @@ export interface Answers {
   readonly objects: EntryPage;
   readonly subjects: SubjectsPage;
   readonly blockedKeys: { readonly keys: readonly BlockedKeyRow[] };
+  readonly jobKeys: { readonly keys: readonly ViewRows['jobKeys'][] };
   readonly deadLetterStreams: { readonly names: readonly string[] };
   readonly deadLetters: MessagePage;
   /** `next` and `upTo` continue the run. `problem`: why the first of the `skipped` dead letters can't go back. */
@@ -174,6 +178,8 @@ export interface ConsumerRow extends Ranked {
   readonly waiting: number;
   readonly deliveredSeq: number;
   readonly ackFloorSeq: number;
+  readonly dropped?: { readonly count: number; readonly secondsAgo: number } | undefined;
+  readonly oldestUndeliveredSeconds?: number | undefined;
   readonly stuckSeconds: number;
   readonly deliveries: number;
   readonly condition: Condition;
@@ -279,6 +285,9 @@ export interface OutstandingMessage {
   readonly ageSeconds: number;
   /** Time until the ack wait or the delay ends. Undefined: it never does. */
   readonly dueInMs: number | undefined;
+  /** Time since the present attempt began. Undefined: the message waits for the next one. */
+  readonly heldMs?: number | undefined;
+  readonly worker?: string | undefined;
 }
 
 export interface BlockedKeyRow {

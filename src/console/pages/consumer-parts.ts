@@ -10,6 +10,7 @@ import { Table } from '../parts/table.ts';
 import { WORKERS_REFRESH_MS } from '../time-limits.ts';
 import { connectionKey, connectionLink } from './connections.ts';
 import { jobButtons } from './job-buttons.ts';
+import { JobHolders } from './job-holders.ts';
 
 const SHOWN_ROWS = 10;
 
@@ -49,12 +50,14 @@ export function oldestMessagePart(name: ConsumerName): ConsumerPart {
 }
 
 export function outstandingPart(name: ConsumerName): ConsumerPart {
+  const holders = new JobHolders(name);
   const table = new Table<OutstandingMessage & { readonly details: ConsumerDetails }>({
     keyOf: ({ seq }) => seq,
     columns: [
       { title: 'Message', kind: 'name', cell: ({ seq }) => link(messagesAddress(name, seq), String(seq)) },
       { title: 'Deliveries', kind: 'number', cell: ({ deliveries }) => exact(deliveries) },
       { title: 'Age', kind: 'number', cell: ({ ageSeconds }) => duration(ageSeconds) },
+      ...holders.columns,
       {
         title: 'Due again in',
         kind: 'number',
@@ -70,8 +73,9 @@ export function outstandingPart(name: ConsumerName): ConsumerPart {
   const part = section('Outstanding acks', table.element);
   return {
     element: part,
-    show(details) {
+    async show(details) {
       const { outstanding } = details;
+      await holders.refresh(details);
       part.hidden = outstanding.length === 0;
       table.show(
         outstanding.slice(0, SHOWN_ROWS).map((message) => ({ ...message, details })),

@@ -60,7 +60,7 @@ export class Console {
     if (!path.startsWith(DATA)) return findAsset(path);
     const view = viewRequest(path.slice(DATA.length), (name) => request.parameters.get(name));
     // Keys are parts of messages, so only an action shows them.
-    if (view === undefined || view.view === 'blockedKeys') return undefined;
+    if (view === undefined || view.view === 'blockedKeys' || view.view === 'jobKeys') return undefined;
     const { messages, actions } = this.#parts.options();
     const { sources } = this.#parts;
     const { clusterName } = sources.jetStream()?.meta ?? { clusterName: undefined };

@@ -10,6 +10,7 @@ import type { MonitoringSources } from '../sources.ts';
 import { CONSUMER_STOPPED, consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
 import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
 import type { Row } from './view-request.ts';
+import { withWorkCondition } from './work-conditions.ts';
 
 const MAX_REASONS = 20;
 /** A client with this many bytes waiting for it reads too slowly. */
@@ -127,7 +128,8 @@ export function consumerRow(
   }: { readonly rate: number; readonly nowUs: number; readonly stranded: StrandedJobs | undefined },
 ): Row {
   const stuckSeconds = secondsWithoutProgress(load, nowUs);
-  const condition = leader === undefined ? CONSUMER_STOPPED : consumerCondition(load, stuckSeconds, stranded);
+  const condition =
+    leader === undefined ? CONSUMER_STOPPED : withWorkCondition(consumerCondition(load, stuckSeconds, stranded), load);
   const rank = RANKS[condition.severity] + rate;
   const identity = { created: formatRfc3339(createdUs), consumerCreated: formatRfc3339(load.createdUs) };
   return {

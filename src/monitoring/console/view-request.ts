@@ -12,6 +12,8 @@ const VIEWS: readonly ViewName[] = [
   'connection',
   'subscribers',
   'blockedKeys',
+  'jobKeys',
+  'workers',
   'history',
 ];
 
@@ -28,7 +30,7 @@ export interface ViewRequest {
   /** The server and id of one connection. */
   readonly node: string;
   readonly id: string;
-  /** Subjects whose subscribers are asked for, separated by spaces. */
+  /** Subjects whose subscribers are asked for, or names of workers, separated by spaces. */
   readonly subjects: string;
   /** Column to sort by: numbers descending, texts ascending. Empty: rows with problems first, then the busiest. */
   readonly sort: string;

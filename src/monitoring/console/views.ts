@@ -63,6 +63,10 @@ export class Views {
         return this.#subscribers(request);
       case 'blockedKeys':
         return this.#inspect(request)?.blockedKeys ?? [];
+      case 'jobKeys':
+        return this.#inspect(request)?.outstanding.map(({ seq, key }) => ({ seq, key })) ?? [];
+      case 'workers':
+        return this.#workers(request);
       case 'history':
         return this.#lines(request);
     }
@@ -161,6 +165,14 @@ export class Views {
       const own = connection.subscriptions();
       const subjects = asked.filter((each) => own.some(({ subject }) => isSubjectSubset(each, subject)));
       return subjects.length > 0 ? { ...connectionRow(node, connection), subjects } : undefined;
+    });
+  }
+
+  #workers({ subjects }: ViewRequest): Promise<Row[]> {
+    const asked = subjects.split(' ', INSPECTED);
+    return this.#eachConnection((connection, node) => {
+      const worker = this.#sources.workerName(connection.cid) ?? '';
+      return asked.includes(worker) ? { ...connectionRow(node, connection), worker } : undefined;
     });
   }
 

@@ -59,7 +59,8 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   keys: reading(readKeys),
   objects: reading(readObjects),
   subjects: reading(readSubjects),
-  blockedKeys: reading(readBlockedKeys),
+  blockedKeys: reading((session, input, context) => readOrderKeys('blockedKeys', session, input, context)),
+  jobKeys: reading((session, input, context) => readOrderKeys('jobKeys', session, input, context)),
   deadLetterStreams: reading(findDeadLetterStreams),
   deadLetters: reading(readDeadLetters),
   redrive: changingConsumer(redrive),
@@ -85,7 +86,8 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
 } satisfies Record<keyof Answers, Action>;
 
 /** The API has no request for the keys, so the permission to read the stream's messages decides. */
-async function readBlockedKeys(
+async function readOrderKeys(
+  view: 'blockedKeys' | 'jobKeys',
   session: UserSession,
   input: ActionInput,
   { gathering }: ActionContext,
@@ -94,7 +96,7 @@ async function readBlockedKeys(
   const [stream, consumer] = [name(input, 'stream'), name(input, 'consumer')];
   session.checkMayAsk(`STREAM.MSG.GET.${stream}`);
   const parameters = new URLSearchParams({ account, stream, consumer, sort: 'waiting' });
-  return { keys: (await gathering.view(viewRequest('blockedKeys', (key) => parameters.get(key))!)).rows };
+  return { keys: (await gathering.view(viewRequest(view, (key) => parameters.get(key))!)).rows };
 }
 
 /** Lets the page refuse before it opens a dialog. Without an `operation`, only the account is checked. */
