@@ -124,6 +124,63 @@ tests:
             exp_annotations:
               summary: 'Consumer C of S has messages and makes no progress for 10m 0s'
               runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+  - name: MillraceMessagesDropped
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_consumer_since_drop_seconds{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '0+60x5',
+        }
+      - {
+          series: 'millrace_consumer_since_drop_seconds{instance="n1", account="A", stream="S", consumer="D"}',
+          values: '9000+60x5',
+        }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MillraceMessagesDropped
+        exp_alerts:
+          - exp_labels: { severity: critical, account: A, stream: S, consumer: C }
+            exp_annotations:
+              summary: 'A limit of S has removed messages that consumer C had not finished'
+              runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-dropped
+  - name: MillraceJobHeld
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_consumer_held_seconds{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '1800+60x5',
+        }
+      - {
+          series: 'millrace_consumer_held_seconds{instance="n1", account="A", stream="S", consumer="D"}',
+          values: '60x5',
+        }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MillraceJobHeld
+        exp_alerts:
+          - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
+            exp_annotations:
+              summary: 'A worker of consumer C of S has had one job for 31m 0s'
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+  - name: MillraceMessagesWait
+    interval: 1m
+    input_series:
+      - {
+          series: 'millrace_consumer_oldest_undelivered_seconds{instance="n1", account="A", stream="S", consumer="C"}',
+          values: '3600+60x30',
+        }
+      - {
+          series: 'millrace_consumer_oldest_undelivered_seconds{instance="n1", account="A", stream="S", consumer="D"}',
+          values: '90000-600x30',
+        }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: MillraceMessagesWait
+        exp_alerts:
+          - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
+            exp_annotations:
+              summary: 'A message has waited 1h 30m 0s for consumer C of S, which is not catching up'
+              runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
   - name: MillraceDiskStalled
     interval: 1m
     input_series:

@@ -110,6 +110,13 @@ spec:
           annotations:
             summary: Consumer {{ $labels.consumer }} of {{ $labels.stream }} has messages and makes no progress for {{ $value | humanizeDuration }}
             runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+        - alert: MillraceMessagesDropped
+          expr: min by (job, namespace, account, stream, consumer) (millrace_consumer_since_drop_seconds{stream!~"[$]MQTT_.*"}) < 900
+          labels:
+            severity: critical
+          annotations:
+            summary: A limit of {{ $labels.stream }} has removed messages that consumer {{ $labels.consumer }} had not finished
+            runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-dropped
         - alert: MillraceDiskStalled
           expr: millrace_disk_wait_seconds > 10
           labels:
@@ -197,6 +204,21 @@ spec:
           annotations:
             summary: Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again
             runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+        - alert: MillraceJobHeld
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_held_seconds) > 1800
+          labels:
+            severity: warning
+          annotations:
+            summary: A worker of consumer {{ $labels.consumer }} of {{ $labels.stream }} has had one job for {{ $value | humanizeDuration }}
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+        - alert: MillraceMessagesWait
+          expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > 3600 and max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds offset 15m)
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A message has waited {{ $value | humanizeDuration }} for consumer {{ $labels.consumer }} of {{ $labels.stream }}, which is not catching up
+            runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
         - alert: MillraceDeadLetters
           expr: max by (job, namespace, account, stream, consumer) (increase(millrace_consumer_dead_letters_total[15m]) > 0 or (millrace_consumer_dead_letters_total > 0 unless millrace_consumer_dead_letters_total offset 15m))
           labels:

@@ -21,6 +21,10 @@ export const BUSY_DAY: Omit<Incident, 'title' | 'fires'> = {
 
     // So much that the log is cut, and a new replica needs a snapshot.
     await scene.stream('LATEST', { num_replicas: 3, max_msgs: 1 });
+    await scene.stage.addConsumer('LATEST.behind', { ack_wait: 3600e9 });
+    await scene.publish('LATEST', 2);
+    await scene.client.request('$JS.API.CONSUMER.MSG.NEXT.LATEST.behind', '1');
+    await scene.minutes(1);
     for (let count = 0; count < 40; count++) await scene.publish('LATEST', 1, 'x'.repeat(500_000));
     const [owner] = await scene.members('SINGLE');
     owner!.cutPower();

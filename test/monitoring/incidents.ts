@@ -183,6 +183,41 @@ const OF_WORKERS: readonly Incident[] = [
     },
   },
   {
+    title: 'a worker hangs but sends in-progress acks, and the jobs with its key wait',
+    fires: ['JobHeld', 'MessagesWait'],
+    async play(scene) {
+      await scene.queue(5, { order_by: 'subject' }, { ack_wait: 120 * NS_PER_S });
+      const [job] = await scene.work(undefined, 1);
+      await scene.minutes(67, () => Promise.all([scene.client.request(job!.reply, '+WPI'), scene.work('+ACK')]));
+      scene.client.publish(job!.reply, '+ACK');
+      await scene.minutes(1, () => scene.work('+ACK'));
+    },
+  },
+  {
+    title: 'a new consumer works through old messages',
+    fires: [],
+    async play(scene) {
+      await scene.stream('Q');
+      await scene.minutes(60, () => scene.publish('Q'));
+      await scene.minutes(70);
+      await scene.stage.addConsumer('Q.w', {});
+      await scene.minutes(25, () => scene.work('+ACK', 2));
+    },
+  },
+  {
+    title: 'a limit removes jobs, and a later restart of the leader does not report them again',
+    fires: ['MessagesDropped'],
+    world: CLUSTER,
+    async play(scene) {
+      await scene.queue(0);
+      await scene.call('STREAM.UPDATE.Q', { ...(await scene.configOf('Q')), max_msgs: 10 });
+      await scene.publish('Q', 50);
+      await scene.work('+ACK');
+      await scene.minutes(16);
+      await restartLeader(scene.stage, 'Q');
+    },
+  },
+  {
     title: 'a rate holds jobs back',
     fires: [],
     async play(scene) {
@@ -359,6 +394,7 @@ const OF_NODES: readonly Incident[] = [
     world: CLUSTER,
     async play(scene) {
       await scene.queue(0);
+      await scene.call('STREAM.UPDATE.Q', { ...(await scene.configOf('Q')), max_msgs: 15 });
       const load = (): Promise<unknown> => Promise.all([scene.publish('Q', 5), scene.work('+ACK')]);
       for (const node of scene.world.nodes) {
         node.beginStop('lameDuck');
