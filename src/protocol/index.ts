@@ -8,6 +8,7 @@ export { type ConnectOptions, type Credentials, DEFAULT_OPTIONS, parseConnectOpt
 export { isBlank, lineArguments } from './control-line.ts';
 export { formatInfo, type ServerInfo } from './info.ts';
 export { Message } from './message.ts';
+export { MAX_PAGE_BYTES, Page, type PageFormat, type PageRun, WITH_HEADERS, WITHOUT_HEADERS } from './page.ts';
 export { ANNOUNCED_BYTES, FAILED, INCOMPLETE, type InputMemory, MESSAGE, ProtocolParser } from './parser.ts';
 export type { Publication } from './publication.ts';
 export {
@@ -20,4 +21,5 @@ export {
   subscriptionViolation,
 } from './refusals.ts';
 export { classifySubject, isServerReply, isServerSubject, isServiceSubject, subjectMatches } from './subjects.ts';
-export { canSharePayload, ProtocolWriter, SHARED_PAYLOAD_BYTES } from './writer.ts';
+export { WriteTurns } from './write-turns.ts';
+export { canSharePayload, type OpenRun, ProtocolWriter, SHARED_PAYLOAD_BYTES } from './writer.ts';

@@ -6,6 +6,7 @@ import type { Publication } from './publication.ts';
 
 const STREAM_PREFIX = Buffer.from('$JS.');
 const STREAM_PREFIX_WORD = readUint32(STREAM_PREFIX, 0);
+const STREAM_HEADER = Buffer.from('\r\nNats-Stream: ');
 
 /**
  * A publication whose subject and reply may be in other buffers than its headers and payload, for example a stored
@@ -67,6 +68,12 @@ export class Message implements Publication {
   get isFromStream(): boolean {
     const { replyBuffer, replyStart, replyEnd } = this;
     return replyEnd - replyStart > STREAM_PREFIX.length && readUint32(replyBuffer, replyStart) === STREAM_PREFIX_WORD;
+  }
+
+  /** True for a republished copy, or the answer to a direct get, even from another account or beyond a leaf link. */
+  get isStoredCopy(): boolean {
+    const { buffer, headersStart, headersEnd } = this;
+    return headersEnd > headersStart && buffer.subarray(headersStart, headersEnd).includes(STREAM_HEADER);
   }
 
   /** The subject by which the message is routed: the route if there is one, or else its own subject. */

@@ -86,6 +86,8 @@ export interface SessionConnection extends Subscriber, Publisher, Applicant {
   sendPong(): void;
   /** The client published a message. */
   published(message: Message): void;
+  /** Completes the deliveries that are under way, before a change that they must not see. */
+  endRun(): void;
   /** The client ended a subscription. */
   unsubscribed(sid: string): void;
   /** The rules for the client's operations changed, see `ClientSession.parserTerms`. */
@@ -166,6 +168,11 @@ export class ClientSession implements OperationHandler {
     if (permissions.mayReceive(subjectOf(message), subscription.queue)) return true;
     if (message.routedByOther) this.#context.router.path.denied(subscription);
     return false;
+  }
+
+  /** False if `receives` and `received` need not be called. */
+  get watchesDeliveries(): boolean {
+    return this.#identity.permissions?.mayReceive !== undefined || this.#gate.answers !== undefined;
   }
 
   /** Tells the client and the log. Only the log learns the subject that the client may not see. */
@@ -260,6 +267,7 @@ export class ClientSession implements OperationHandler {
 
   onUnsubscribe(sid: string, max: number): void {
     this.operations++;
+    this.#connection.endRun();
     const ended = this.subscriptions.limit(sid, max);
     if (this.#options.verbose) this.#connection.sendOk();
     if (ended) this.#connection.unsubscribed(sid);

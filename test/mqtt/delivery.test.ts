@@ -431,3 +431,33 @@ scenario(
     assert.deepEqual([death.length, death[0], ...death.subarray(-2)], [9, 0x08, 0x18, 5]);
   },
 );
+
+scenario('many devices and clients get a burst of all kinds of messages whole, and in order', ONE, async (stage) => {
+  const devices = await Promise.all(
+    Array.from({ length: 9 }, (_, at) => connect(stage, `crowd${at}`, { version: at % 2 === 0 ? 4 : 5 })),
+  );
+  for (const [at, device] of devices.entries())
+    await device.subscribe({ [at < 2 ? '#' : 'a/+']: at % 3 === 0 ? 1 : 0 });
+  const clients = [await listen(stage, 'a.*'), await listen(stage, 'a.*')];
+  const publisher = await connect(stage, 'pub');
+  const sent = Array.from({ length: 120 }, (_, at) => ({
+    topic: at % 31 === 30 ? 'a/needs escapes' : `a/${at % 3}`,
+    payload: `${at}`.padEnd(at % 17 === 16 ? 3000 : 200, '.'),
+    qos: at % 50 === 49 ? (1 as const) : (0 as const),
+  }));
+  for (const { topic, payload, qos } of sent) publisher.send(topic, payload, { qos });
+  await stage.world.sleep(QUIET_MS);
+  const expected = sent.map(({ topic, payload }) => `${topic}=${payload}`);
+  for (const device of devices) {
+    const packets = await device.drain();
+    assert.deepEqual(
+      packets.map(({ topic, payload }) => `${topic}=${payload.toString()}`),
+      expected,
+    );
+  }
+  for (const { got } of clients)
+    assert.deepEqual(
+      got.map(({ payload }) => payload),
+      sent.map(({ payload }) => payload),
+    );
+});

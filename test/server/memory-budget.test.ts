@@ -18,10 +18,10 @@ function smallServer(limitBytes = 32 * MIB): TestServer & { readonly budget: Mem
 }
 
 /** Connects a client that subscribes to `subject`, and then reads nothing. */
-async function deafSubscriber({ frontEnd }: TestServer, subject: string) {
+async function deafSubscriber({ frontEnd }: TestServer, subject: string, more = '') {
   const transport = new Duplex({ read: () => undefined, write: () => undefined });
   const connection = frontEnd.accept(transport, { host: '127.0.0.1', port: 50_001 });
-  transport.push(`${CONNECT}SUB ${subject} 1\r\n`);
+  transport.push(`${CONNECT}SUB ${subject} 1\r\n${more}`);
   await until('the subscription', () => connection.subscriptionReports().length === 1);
   return connection;
 }
@@ -78,7 +78,8 @@ test('a client that falls silent within a large message is closed only when anot
 
 test('of many subscribers that read nothing, the slowest are closed, and one that reads gets everything', async () => {
   const server = smallServer();
-  const deaf = await Promise.all(Array.from({ length: 20 }, () => deafSubscriber(server, 'news')));
+  // A subscription with a limit gets copies of its own. On shared pages, all this would fit.
+  const deaf = await Promise.all(Array.from({ length: 20 }, () => deafSubscriber(server, 'news', 'UNSUB 1 999\r\n')));
   const reader = await TestClient.connected(server, `${CONNECT}SUB news 1\r\n`);
   const sender = await TestClient.connected(server);
   const { output } = server.budget.shares;

@@ -15,20 +15,26 @@ import {
   REASON,
   type Version,
   writeAck,
-  writeOrdinaryTopic,
   writePublishHead,
-  writePublishStart,
 } from '../core/index.ts';
-import { canSharePayload, type Message, type ProtocolWriter } from '../../protocol/index.ts';
+import {
+  canSharePayload,
+  MAX_PAGE_BYTES,
+  type Message,
+  NO_BYTES,
+  type PageFormat,
+  type ProtocolWriter,
+} from '../../protocol/index.ts';
+import type { Run } from '../../router/index.ts';
 import type { TrafficCounters, Transport } from '../../server/index.ts';
 import { type BrokerContext, wallMs } from '../context.ts';
+import { PLAIN_3, PLAIN_5, writePlainHead } from './plain-format.ts';
 
 /** Maximum number of aliases in each direction. Those that the broker assigns stay with their first topic. */
 export const MAX_TOPIC_ALIASES = 64;
 /** The broker assigns no alias to a longer topic, so that the aliases of a connection take little memory. */
 const MAX_ALIASED_LENGTH = 128;
 const DOLLAR = 0x24;
-const PLAIN_PUBLISH = publishFirstByte(0, false, false);
 const payloads = new WordCopier();
 
 export class PacketOutput {
@@ -79,15 +85,25 @@ export class PacketOutput {
     const writer = this.#writer;
     const isShared = canSharePayload(message);
     const chunk = writer.reserve(isShared ? maxBytes - payloadBytes : maxBytes);
-    const hasLength = this.version === 5;
-    let at = writePublishStart(chunk, writer.position, PLAIN_PUBLISH, topicBytes, payloadBytes + (hasLength ? 1 : 0));
-    at = writeOrdinaryTopic(chunk, at, message.subjectBuffer, subjectStart, subjectEnd);
+    const at = writePlainHead(chunk, writer.position, message, this.version);
     if (at < 0) return false;
-    if (hasLength) chunk[at++] = 0;
     writer.wrote(isShared ? at : payloads.copy(chunk, at, message.buffer, payloadStart, payloadEnd));
     if (isShared) writer.share(message.buffer.subarray(payloadStart, payloadEnd));
     this.#sent(0, payloadBytes);
     return true;
+  }
+
+  /** The format in which plain messages can come from a shared page. Undefined: the client needs packets of its own. */
+  get pageFormat(): PageFormat | undefined {
+    if (this.#maxAliases > 0 || this.maxPacketBytes < MAX_PAGE_BYTES) return undefined;
+    return this.version === 5 ? PLAIN_5 : PLAIN_3;
+  }
+
+  publishRun(run: Run): void {
+    this.#transport.addRun(run, NO_BYTES);
+    this.#context.counters.sent[0] += run.count;
+    this.#traffic.outMessages += run.count;
+    this.#traffic.outBytes += run.countedBytes;
   }
 
   /** Returns false if the message has expired before it was first sent, or is too large for the client. */

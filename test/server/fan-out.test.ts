@@ -1,0 +1,332 @@
+/** Tests runs: their readers get the bytes of single deliveries, and never pay for the time that they wait for the node. */
+import assert from 'node:assert/strict';
+import { Duplex } from 'node:stream';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
+import { REPAYMENT_MS } from '../../src/router/time-limits.ts';
+import type { ConnectionLimits } from '../../src/server/connection-context.ts';
+import type { ClientConnection } from '../../src/server/connection.ts';
+import { type Authenticator, type Identity, openAuthenticator } from '../../src/server/rights/connection-auth.ts';
+import { UserPermissions } from '../../src/server/rights/permissions.ts';
+import { LINGER_MS, SHORT_WRITE_DEADLINE_MS } from '../../src/server/time-limits.ts';
+import { sampleCount } from '../harness/seeds.ts';
+import { Random } from '../sim/random.ts';
+import { startServer, type TestServer, until } from './harness.ts';
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const HEADERS = 'NATS/1.0\r\nA: b\r\n\r\n';
+
+/** The user's name is its account, and then perhaps a subject that it may not receive. */
+function identityOf(user: string): Identity {
+  const [account = '', denied] = user.split(' ');
+  const subscribe = { allow: undefined, deny: denied === undefined ? [] : [denied] };
+  const permissions = new UserPermissions({ publish: { allow: undefined, deny: [] }, subscribe, responses: undefined });
+  return { account, user, isSystemAccount: false, permissions };
+}
+
+const authenticator: Authenticator = {
+  ...openAuthenticator,
+  authenticate({ options }, done) {
+    done({ kind: 'accepted', identity: identityOf(options.name) });
+    return undefined;
+  },
+};
+
+interface Node extends TestServer {
+  readonly budget: MemoryBudget;
+}
+
+function startNode(limitBytes: number, limits: Partial<ConnectionLimits> = {}): Node {
+  const budget = new MemoryBudget(limitBytes);
+  return { ...startServer({ memoryBudget: budget, authenticator, limits }), budget };
+}
+
+/** A client whose socket reads a write only when it completes that, so that it notices a buffer that was reused. */
+class Peer {
+  readonly connection: ClientConnection;
+  /** Undefined: the bytes are only counted. */
+  chunks: Buffer[] | undefined;
+  bytes = 0;
+  readonly #stream: Duplex;
+  #isHeld = false;
+  #finishWrite: (() => void) | undefined;
+
+  constructor(
+    { frontEnd }: Node,
+    first: string,
+    { name = 'A', headers = true, echo = true, isEncrypted = false } = {},
+  ) {
+    this.#stream = new Duplex({
+      read: () => undefined,
+      writev: (writes, done) => {
+        this.#finishWrite = () => {
+          this.#finishWrite = undefined;
+          for (const { chunk } of writes as { chunk: Buffer }[]) {
+            this.bytes += chunk.length;
+            this.chunks?.push(Buffer.from(chunk));
+          }
+          done();
+        };
+        if (!this.#isHeld) this.#finishWrite();
+      },
+    });
+    const security = isEncrypted ? { security: { version: '1.3', cipher: '' } as never } : {};
+    this.connection = frontEnd.accept(this.#stream, { host: '127.0.0.1', port: 50_001, ...security });
+    this.send(`CONNECT ${JSON.stringify({ verbose: false, name, headers, echo })}\r\n${first}`);
+  }
+
+  send(text: string): void {
+    if (!this.#stream.destroyed) this.#stream.push(Buffer.from(text, 'latin1'));
+  }
+
+  hold(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    if (!isHeld) this.#finishWrite?.();
+  }
+
+  /** Lets a held client take one write. */
+  takeWrite(): void {
+    this.#finishWrite?.();
+  }
+}
+
+async function crowd(node: Node, count: number, subject = 'wide', sids = 1): Promise<Peer[]> {
+  const peers = Array.from({ length: count }, (_, at) => new Peer(node, `SUB ${subject} ${(at % sids) + 1}\r\n`));
+  await nextTurn();
+  for (const peer of peers) peer.bytes = 0;
+  return peers;
+}
+
+/** Lets one turn take this long. */
+function pass({ runtime }: Node, ms: number): Promise<void> {
+  runtime.advance(ms);
+  return nextTurn();
+}
+
+function drained(peers: readonly Peer[]): Promise<void> {
+  return until('all output is written', () => peers.every(({ connection }) => connection.pendingBytes === 0));
+}
+
+async function assertAllReleased({ frontEnd, budget, runtime }: Node): Promise<void> {
+  for (const connection of [...frontEnd.connections()]) connection.kick();
+  runtime.advance(2 * LINGER_MS);
+  await until('the release', () => budget.kept.heldBytes === 0);
+  assert.deepEqual([budget.shares.output.heldBytes, budget.shares.output.loanedBytes], [0, 0]);
+}
+
+// ---- the same bytes --------------------------------------------------------------------------------------------------
+
+const SIDS = ['1', '1', '1', '2', '37', '999', 'a-long-id-of-some-twenty', 'x'.repeat(40)];
+const FILTERS = ['a.*', 'a.*', 'a.*', 'a.>', 'a.x', 'b'];
+const SUBJECTS = ['a.x', 'a.y', 'a.z', 'b'];
+const USERS = ['A', 'A', 'A', 'A', 'A a.y', 'B', 'B', 'B', 'B in.a.z', 'C'];
+const SIZES = [0, 3, 130, 130, 1000, 2048, 9000, 40_000];
+
+function subscribe(random: Random, name: string): string {
+  const queue = random.chance(0.05) ? 'q ' : '';
+  return `SUB ${name.startsWith('B') ? 'in.' : ''}${random.pick(FILTERS)} ${queue}${random.pick(SIDS)}\r\n`;
+}
+
+/** Returns the operations of one read, mostly a series of similar messages. */
+function operations(random: Random, name: string, hasHeaders: boolean): string {
+  const [subject, size] = [random.pick(SUBJECTS), random.pick(SIZES)];
+  const operation = (at: number): string => {
+    if (random.chance(0.02)) return 'PING\r\n';
+    if (random.chance(0.02)) return `UNSUB ${random.pick(SIDS)}${random.pick(['', ' 5', ' 60'])}\r\n`;
+    if (random.chance(0.02)) return subscribe(random, name);
+    const payload = `${at}`.padEnd(random.chance(0.9) ? size : random.pick(SIZES), random.pick(['-', '+', '=']));
+    const address = `${random.chance(0.85) ? subject : random.pick(SUBJECTS)} ${random.chance(0.2) ? `to.${at} ` : ''}`;
+    if (!hasHeaders || random.chance(0.7)) return `PUB ${address}${payload.length}\r\n${payload}\r\n`;
+    return `HPUB ${address}${HEADERS.length} ${HEADERS.length + payload.length}\r\n${HEADERS}${payload}\r\n`;
+  };
+  return Array.from({ length: random.integer(1, size > 5000 ? 10 : 80) }, (_, at) => operation(at)).join('');
+}
+
+let messagesInRuns = 0;
+
+/** Returns what each connection has received, and what monitoring has counted for it. */
+async function play(seed: number, usesRuns: boolean): Promise<{ output: Buffer; counts: unknown }[]> {
+  const random = new Random(seed).fork();
+  const node = startNode(random.pick([512, 8192]) * MIB);
+  const { router } = node.frontEnd;
+  const { fanOut } = router.path;
+  const add = fanOut.add.bind(fanOut);
+  fanOut.add = (plain, ...rest) => {
+    const singles = usesRuns ? add(plain, ...rest) : plain;
+    if (singles !== plain) messagesInRuns++;
+    return singles;
+  };
+  const renamed = { subject: 'a.>', local: 'in.a.>', localMapping: 'in.a.>', remoteMapping: 'a.>' };
+  router.addImport('B', { kind: 'stream', account: 'A', ...renamed });
+  const clients = Array.from({ length: random.integer(8, 30) }, () => {
+    const [name, headers] = [random.pick(USERS), random.chance(0.8)];
+    const options = { name, headers, echo: random.chance(0.7), isEncrypted: random.chance(0.2) };
+    const peer = new Peer(node, subscribe(random, name), options);
+    peer.chunks = [];
+    return { peer, name, headers };
+  });
+  for (let step = 0; step < 25; step++) {
+    await nextTurn();
+    const { peer, name, headers } = random.pick(clients);
+    peer.send(operations(random, name, headers));
+    // All this happens while the run of the last read is still open.
+    const other = random.pick(clients);
+    if (random.chance(0.3)) other.peer.send(operations(random, other.name, other.headers));
+    if (random.chance(0.1))
+      other.peer.connection.changeIdentity(identityOf(`${other.name[0]!} ${random.pick(SUBJECTS)}`));
+    if (random.chance(0.03)) other.peer.connection.close('Kicked', 'the end');
+    for (let left = random.pick([0, 0, 8]); left > 0; left--)
+      router.publish('A', { subject: 'a.x', payload: Buffer.from('from the server') });
+    random.pick(clients).peer.hold(random.chance(0.6));
+  }
+  for (const { peer } of clients) peer.hold(false);
+  await nextTurn();
+  await drained(clients.map(({ peer }) => peer));
+  const results = clients.map(({ peer: { chunks, connection } }) => ({
+    output: Buffer.concat(chunks!),
+    counts: [{ ...connection.traffic }, connection.subscriptionReports()],
+  }));
+  await assertAllReleased(node);
+  return results;
+}
+
+test('with any mix of clients and operations, each connection gets the bytes that single deliveries would give it', async () => {
+  const first = Number(process.env['FROM'] ?? 1);
+  for (let seed = first; seed < first + sampleCount(40); seed++) {
+    const [inRuns, singly] = [await play(seed, true), await play(seed, false)];
+    for (const [at, { output, counts }] of singly.entries()) {
+      assert.ok(inRuns[at]!.output.equals(output), `FROM=${seed}: connection ${at} got other bytes`);
+      assert.deepEqual(inRuns[at]!.counts, counts, `FROM=${seed}`);
+    }
+  }
+  assert.ok(messagesInRuns > 500);
+});
+
+// ---- turns and memory ------------------------------------------------------------------------------------------------
+
+const PAYLOAD = Buffer.alloc(KIB, 'x');
+const MESSAGE_BYTES = 'MSG wide 1 1024\r\n\r\n'.length + KIB;
+
+/** Publishes as another node's link does: as fast as the meter allows, with a turn after each read. */
+async function flood({ frontEnd: { router }, runtime }: Node, count: number, subject = 'wide'): Promise<void> {
+  const meter = router.newTurnMeter();
+  for (let sent = 0; sent < count;) {
+    runtime.advance(1);
+    for (let inTurn = 0; inTurn < 1000 && sent < count && meter.maySend(); inTurn++, sent++)
+      router.publish('A', { subject, payload: PAYLOAD });
+    await nextTurn();
+  }
+}
+
+test('a burst for many readers takes its own size in memory, and other clients are served while it is written', async () => {
+  const node = startNode(1024 * MIB);
+  const readers = await crowd(node, 100, 'wide', 9);
+  const [bystander] = await crowd(node, 1, 'other');
+  await flood(node, 2000);
+  assert.ok(node.budget.shares.output.heldBytes < 4 * MIB);
+  bystander!.send('PING\r\n');
+  await until('the PONG', () => bystander!.bytes > 0);
+  assert.ok(readers.every(({ bytes }) => bytes < 500 * KIB));
+  await drained(readers);
+  assert.ok(readers.every(({ bytes }) => bytes === 2000 * MESSAGE_BYTES));
+  await assertAllReleased(node);
+});
+
+for (const [what, limitBytes, limits] of [
+  ['a low max_pending', 1024 * MIB, { maxPending: 2 * MIB }],
+  ['little memory', 64 * MIB, {}],
+] as const) {
+  test(`readers that keep up get a long burst, although they wait for their turns with ${what}`, async () => {
+    const node = startNode(limitBytes, limits);
+    const readers = await crowd(node, 50, 'wide', 2);
+    await flood(node, 4000);
+    await drained(readers);
+    assert.ok(readers.every(({ bytes, connection }) => bytes === 4000 * MESSAGE_BYTES && !connection.closed));
+    await assertAllReleased(node);
+  });
+}
+
+test('neither the write deadline nor PINGs close a reader that waits for its turn', async () => {
+  const node = startNode(1024 * MIB, { writeDeadlineMs: 100, pingIntervalMs: 100, pingMax: 1 });
+  const readers = await crowd(node, 100);
+  for (const reader of readers) reader.send('PING\r\n');
+  await flood(node, 2000);
+  for (let turn = 0; turn < 40; turn++) await pass(node, 100);
+  assert.ok(readers.every(({ connection }) => connection.pendingBytes > 0 && !connection.closed));
+  await assertAllReleased(node);
+});
+
+test('a server that stops writes the rest of a burst first', async () => {
+  const node = startNode(1024 * MIB);
+  const readers = await crowd(node, 50);
+  await flood(node, 1000);
+  const stop = { hasEnded: false };
+  void node.frontEnd.close().then(() => (stop.hasEnded = true));
+  while (!stop.hasEnded) await pass(node, LINGER_MS / 3);
+  assert.ok(readers.every(({ bytes }) => bytes === 1000 * MESSAGE_BYTES));
+});
+
+test('a stalled reader keeps no pages alive for the few messages that it shares with others', async () => {
+  const node = startNode(1024 * MIB);
+  const readers = await crowd(node, 4, '*');
+  const [stalled] = await crowd(node, 1, 'rare');
+  stalled!.hold(true);
+  for (let round = 0; round < 30; round++) {
+    await flood(node, 6, 'rare');
+    await flood(node, 200);
+  }
+  await drained(readers);
+  assert.ok(node.budget.shares.output.heldBytes < 3 * stalled!.connection.pendingBytes);
+  await assertAllReleased(node);
+});
+
+test('crowds that read nothing stay within the share, and are closed before a crowd that reads', async () => {
+  const node = startNode(32 * MIB);
+  const { output } = node.budget.shares;
+  const fast = await crowd(node, 8);
+  const stalled: Peer[] = [];
+  for (let at = 0; at < 12; at++) {
+    const some = await crowd(node, 5, `stalled${at}`, 5);
+    for (const peer of some) peer.hold(true);
+    stalled.push(...some);
+    await Promise.all([flood(node, 400), flood(node, 400, `stalled${at}`)]);
+    assert.ok(output.heldBytes <= 1.5 * output.fullBytes);
+  }
+  await drained(fast);
+  assert.ok(fast.every(({ bytes }) => bytes === 12 * 400 * MESSAGE_BYTES));
+  assert.ok(stalled.some(({ connection }) => connection.closeReason === 'Slow Consumer (Pending Bytes)'));
+  await assertAllReleased(node);
+});
+
+test('a reader that falls behind a publisher of its own node stalls that in time', async () => {
+  const node = startNode(1024 * MIB, { maxPending: 200 * KIB });
+  const readers = await crowd(node, 5);
+  const [sender] = await crowd(node, 1, 'other');
+  readers[0]!.hold(true);
+  sender!.send(`PUB wide 1024\r\n${PAYLOAD.toString()}\r\n`.repeat(1000));
+  await nextTurn();
+  assert.ok(!readers[0]!.connection.closed && sender!.connection.report().stalls === 1);
+  await assertAllReleased(node);
+});
+
+test('while the share is used up, a link waits for readers that quickly take their pages, but not for others', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 50);
+  for (const reader of readers) reader.hold(true);
+  await flood(node, 3000);
+  const meter = node.frontEnd.router.newTurnMeter();
+  const maySend = (): Promise<boolean> => nextTurn().then(() => meter.maySend());
+  output.charge(output.fullBytes);
+  assert.equal(await maySend(), true);
+  for (const reader of readers) reader.takeWrite();
+  assert.equal(await maySend(), false);
+  node.runtime.advance(REPAYMENT_MS);
+  assert.equal(await maySend(), true);
+  node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(readers.every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
