@@ -1,7 +1,7 @@
 /**
  * A run in which one client or a crowd sends a burst to readers on another node, through a thin link. Every reader must get
  * the whole burst, in order, and the link's queue must stay bounded. Bystanders that don't need that link must not
- * wait, however large their messages are.
+ * wait, however large their messages are. One that does need it waits for the link's queue, but not for the readers.
  */
 import type { RoutePeer } from '../../src/router/index.ts';
 import type { Client } from './clients/client.ts';
@@ -20,10 +20,14 @@ const LINK_BYTES_PER_MS = 1500;
 const CALL_INTERVAL_MS = 40;
 /** A call takes a few turns and syncs. The burst takes ten times as long. */
 const LONGEST_WAIT_MS = 100;
+/** A turn is so short here that even a few readers wait for theirs. */
+const TURN_LIMIT = 'protocol/write-turns.ts TURN_BYTES';
+const TURN_BYTES = 16 * 1024;
 const SETTLING_MS = 300;
 /** It arrives in several reads, like the messages of the burst. */
 const LARGE_ANSWER = 'answer'.padEnd(10_000, '.');
 const SUBJECT = 'wide';
+const ACROSS = 'requests across the link';
 
 interface Scene {
   readonly stage: Stage;
@@ -42,6 +46,13 @@ const BYSTANDERS: Record<string, (scene: Scene) => Promise<() => Promise<boolean
     });
     return async () => (await client.request('service'))?.payload === LARGE_ANSWER;
   },
+  [ACROSS]: async ({ stage, from, to }) => {
+    const [service, client] = [await connected(stage, from), await connected(stage, to)];
+    service.subscribe('near', ({ reply }) => {
+      service.publish(reply, 'answer');
+    });
+    return async () => (await client.request('near', '', { timeoutMs: 5000 }))?.payload === 'answer';
+  },
   jobs: async ({ stage, from, third }) => {
     await stage.addStream('JOBS', { num_replicas: 1, placement: { tags: [third.name] } });
     await stage.addConsumer('JOBS.W', {});
@@ -56,7 +67,8 @@ const BYSTANDERS: Record<string, (scene: Scene) => Promise<() => Promise<boolean
 
 /** Runs `run` while links are congested at `CONGESTED_BYTES`. */
 export function withSmallLink(run: () => Promise<void>): Promise<void> {
-  return withSmallLimits([CONGESTION_LIMIT], run, { [CONGESTION_LIMIT]: CONGESTED_BYTES });
+  const limits = { [CONGESTION_LIMIT]: CONGESTED_BYTES, [TURN_LIMIT]: TURN_BYTES };
+  return withSmallLimits(Object.keys(limits), run, limits);
 }
 
 export function linkTo(from: ServerNode, to: ServerNode): RoutePeer {
@@ -67,7 +79,7 @@ function planOf(seed: number) {
   const random = new Random(seed).fork();
   return {
     senders: random.pick([1, 12, 80, 80]),
-    readers: random.pick([1, 4]),
+    readers: random.pick([1, 6]),
     messageBytes: random.pick([1500, 9000, 9000, 40_000]),
     readBytes: random.pick([2048, 4096]),
     turnMs: random.pick([0, 1, 3]),
@@ -102,12 +114,21 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
 
   world.network.path(from.host, to.host).bytesPerMs = LINK_BYTES_PER_MS;
   world.network.path(world.clients.host, from.host).maxReadBytes = plan.readBytes;
+  // A message that arrives in one read, or has begun before the link was full, can't be left in its socket. So each
+  // sender may add one of those, unless they take turns.
+  const mayOvershoot = plan.messageBytes < plan.readBytes || !plan.takesTurns;
+  const maxBytes = 5 * CONGESTED_BYTES + (plan.messageBytes + 64) * (mayOvershoot ? plan.senders : 2);
+  // The service is paused by its answer, behind all the senders. So its next answer may wait for a message of each.
+  const acrossMs = (maxBytes + plan.senders * plan.messageBytes) / LINK_BYTES_PER_MS;
   const endings = calls.map(({ name, call }) =>
     stage.repeat(name, CALL_INTERVAL_MS, async () => {
       const beganMs = world.nowMs;
       history.check(await call(), () => `one of a bystander's ${name} has failed`);
       const waitMs = world.nowMs - beganMs;
-      history.check(waitMs <= LONGEST_WAIT_MS, () => `one of a bystander's ${name} has waited for ${waitMs} ms`);
+      history.check(
+        waitMs <= LONGEST_WAIT_MS + (name === ACROSS ? acrossMs : 0),
+        () => `one of a bystander's ${name} has waited for ${waitMs} ms`,
+      );
       history.measure(`${name} beside a burst`, waitMs);
       history.count('calls beside a burst');
     }),
@@ -122,10 +143,6 @@ async function play(stage: Stage, plan: ReturnType<typeof planOf>): Promise<void
     }
   })();
   const total = each * senders.length;
-  // A message that arrives in one read, or has begun before the link was full, can't be left in its socket. So each
-  // sender may add one of those, unless they take turns.
-  const mayOvershoot = plan.messageBytes < plan.readBytes || !plan.takesTurns;
-  const maxBytes = 5 * CONGESTED_BYTES + (plan.messageBytes + 64) * (mayOvershoot ? plan.senders : 2);
   const hasArrived = (): boolean => {
     const { pendingBytes } = linkTo(from, to);
     history.check(pendingBytes <= maxBytes, () => `${pendingBytes} bytes wait in the link`);

@@ -8,6 +8,8 @@ import { agrees, COPY, feedSubject, type Outcome, type Wanted, wantedOf } from '
 
 /** Several, because queue groups choose at random. */
 const MESSAGES_PER_PROBE = 3;
+/** Every third plain subscriber has so many connections, which makes the server deliver to them in runs. */
+const CROWD = 4;
 /** Subscribers answer with this text. Every other answer comes from a server. */
 const ANSWER = 'answer';
 const STREAM_EXISTS = 10058;
@@ -42,6 +44,7 @@ export class Trial {
   /** By the payload of the message. */
   readonly #outcomes = new Map<string, Outcome>();
   #lastId = 0;
+  #plainSubscribers = 0;
 
   constructor(topology: Topology, fleet: Fleet) {
     this.topology = topology;
@@ -136,13 +139,22 @@ export class Trial {
   async #listen({ name, kind, client, filter, queue, acceptsDeadLetters }: Receiver): Promise<() => unknown> {
     const metadata = acceptsDeadLetters === true ? { 'millrace.accept_dead_letters': 'true' } : {};
     if (kind === 'stream') return this.#watchStream(client, { name, subjects: [filter], metadata });
-    const connection = await this.#connect(client);
-    const subscription = connection.subscribe(filter, queue, (message) => {
-      this.#arrived(name, message);
-      if (message.replyTo !== '' && !message.replyTo.startsWith('$JS.')) connection.publish(message.replyTo, ANSWER);
-    });
+    const isCrowd = queue === undefined && ++this.#plainSubscribers % 3 === 1;
+    const seats = isCrowd ? times(CROWD, (at) => `${name} ${at}`) : [''];
+    const connections = await Promise.all(seats.map((seat) => this.#connect(client, seat)));
+    // A crowd counts as one receiver, which has a message when each of its connections has that.
+    const copies = new Map<string, number[]>();
+    const subscriptions = connections.map((connection, at) =>
+      connection.subscribe(filter, queue, (message) => {
+        const counts = copies.getOrInsertComputed(`${message.subject} ${message.payload}`, () => seats.map(() => 0));
+        const count = ++counts[at]!;
+        if (counts.some((other) => other < count)) return;
+        this.#arrived(name, message);
+        if (message.replyTo !== '' && !message.replyTo.startsWith('$JS.')) connection.publish(message.replyTo, ANSWER);
+      }),
+    );
     return () => {
-      subscription.close();
+      for (const subscription of subscriptions) subscription.close();
     };
   }
 
@@ -285,8 +297,8 @@ export class Trial {
     });
   }
 
-  #connect(client: Client): Promise<RawClient> {
-    const key = `${client.place.name} ${client.node} ${client.isRestricted}`;
+  #connect(client: Client, seat = ''): Promise<RawClient> {
+    const key = `${client.place.name} ${client.node} ${client.isRestricted} ${seat}`;
     if (!this.#clients.has(key)) this.#clients.set(key, this.#fleet.connect(client));
     return this.#clients.get(key)!;
   }

@@ -56,6 +56,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'mqtt/sessions/janitor.ts': { ROUNDS_PER_SWEEP: 1, SWEEPS_PER_SEARCH: 1 },
   'mqtt/store/retained.ts': { GETS_AT_ONCE: 1 },
   'mqtt/store/streams.ts': { PAGE_MESSAGES: 2 },
+  'protocol/write-turns.ts': { TURN_BYTES: 16 * KIB },
   'raft/core/log-window.ts': { INITIAL_CHECKSUMS: 2 },
   'raft/core/rounds.ts': { MAX_OPEN_ROUNDS: 2, MAX_WAITING_READS: 2 },
   'raft/group/applier.ts': { DIGEST_EVERY: 4, SLICE_BYTES: 256, MAX_QUEUED_BYTES: 1 },
