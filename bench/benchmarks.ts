@@ -46,7 +46,11 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   jobs: { file: 'jobs.ts', summary: 'the cost of order by key' },
   gets: { file: 'gets.ts', summary: 'linearizable gets of a bucket beside plain ones, and the puts beside them' },
   mqtt: { file: 'mqtt.ts', summary: 'MQTT flows and crowds of devices, beside other brokers' },
-  bystander: { file: 'bystander.ts', summary: "a bystander's longest wait during a burst between two nodes" },
+  'fan-out': {
+    file: 'fan-out.ts',
+    usage: '[ROW…]',
+    summary: "bursts for many readers, and a bystander's longest wait",
+  },
   leaf: { file: 'leaf.ts', summary: 'messages through a leaf link' },
   'front-end': { file: 'front-end.ts', summary: 'one layer: connections and the router' },
   'raft-core': { file: 'raft-core.ts', usage: '[SECONDS]', summary: 'one layer: the core of Raft' },
