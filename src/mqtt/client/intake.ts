@@ -262,6 +262,10 @@ export class Intake {
     return true;
   }
 
+  topicOfAlias(alias: number): string | undefined {
+    return this.#aliases?.get(alias);
+  }
+
   #topicOf({ buffer, topicStart, topicEnd, properties }: PublishView): string {
     const bytes = buffer.subarray(topicStart, topicEnd);
     if (!isText(bytes)) throw new PacketError(REASON.malformed, 'a topic has invalid UTF-8 or NUL');

@@ -52,6 +52,8 @@ class Audience {
     this.#counts = Array.from({ length: READERS }, (_, at) => {
       const next = new Map<string, number>();
       const receive = ({ payload }: { readonly payload: string }): void => {
+        // Such a message only sets a topic alias.
+        if (payload === '') return;
         const [sender = '', number] = payload.split(' ');
         assert.equal(Number(number), next.get(sender) ?? 0);
         next.set(sender, Number(number) + 1);
@@ -206,11 +208,11 @@ function readInPieces({ world }: Stage): void {
 }
 
 /** Connects a device, whose will goes to the topic `will`. */
-async function deviceOf(stage: Stage, name: string): Promise<MqttWire> {
+async function deviceOf(stage: Stage, name: string, version: 4 | 5 = 4): Promise<MqttWire> {
   const { world } = stage;
   let isAccepted = false;
   const events = { packet: () => (isAccepted = true), ended: () => undefined };
-  const wire = new MqttWire(world, { node: world.node('n1'), name, version: 4 }, events);
+  const wire = new MqttWire(world, { node: world.node('n1'), name, version }, events);
   wire.send(wire.connectPacket({ clientId: name, will: { topic: 'will', payload: Buffer.from('gone') } }));
   await world.within(10_000, 'the device is connected', () => isAccepted, 1);
   return wire;
@@ -246,6 +248,16 @@ const CROWDS: [name: string, options: Partial<ScenarioOptions>, (stage: Stage, a
     'devices',
     MQTT,
     async (stage, at) => tell.bind(undefined, await deviceOf(stage, `device${at}`), payloadOf(`device${at}`, 0)),
+  ],
+  [
+    'devices with a topic alias',
+    MQTT,
+    async (stage, at) => {
+      const wire = await deviceOf(stage, `device${at}`, 5);
+      const publish = { cmd: 'publish', qos: 0, dup: false, retain: false, properties: { topicAlias: 1 } } as const;
+      wire.send({ ...publish, topic: 'wide', payload: '' });
+      return wire.send.bind(wire, { ...publish, topic: '', payload: payloadOf(`device${at}`, 0) });
+    },
   ],
 ];
 

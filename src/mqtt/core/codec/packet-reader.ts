@@ -4,13 +4,16 @@
  */
 import { ANNOUNCED_BYTES, type InputMemory, NO_BYTES } from '../../../protocol/index.ts';
 import { PacketDecoder } from './decoder.ts';
-import { malformed, MAX_VARINT_BYTES } from './field-reader.ts';
+import { FieldReader, malformed, MAX_VARINT_BYTES } from './field-reader.ts';
 import { PacketError, type PacketHandler, REASON, type Version, PUBLISH } from './packets.ts';
+import { readProperties } from './properties.ts';
 
 /** Room for a will, a JWT and the other fields of CONNECT, each of which has at most 64 KiB. */
 const MAX_CONNECT_BYTES = 256 * 1024;
 /** An incomplete packet above this size needs a reservation from `InputMemory`. */
 const LARGE_PACKET_BYTES = 16 * 1024;
+
+const QOS_BITS = 0b0110;
 
 export class PacketReader {
   /** Largest packet that is accepted, with its fixed header. */
@@ -108,7 +111,7 @@ export class PacketReader {
   /** Announces an incomplete PUBLISH, as `ProtocolParser` does a message, and then reserves memory for any packet. */
   #admit(): void {
     if (this.#isAdmitted || this.#neededBytes <= ANNOUNCED_BYTES) return;
-    const topic = topicOfPublish(this.#held[0]!);
+    const topic = topicOfPublish(this.#held[0]!, this.version);
     if (topic !== undefined) this.#handler.onLargePublish?.(topic, this.#neededBytes);
     if (this.#state !== 'reading') {
       this.#releaseReservation();
@@ -171,11 +174,22 @@ export class PacketReader {
   }
 }
 
-/** `start`: the beginning of a packet, with its whole fixed header. Undefined: no PUBLISH, or its topic is incomplete. */
-function topicOfPublish(start: Buffer): Buffer | undefined {
+/**
+ * Returns the topic, or else its alias. `start`: the beginning of a packet, with its whole fixed header. Undefined: no
+ * PUBLISH, or too little of it has arrived.
+ */
+function topicOfPublish(start: Buffer, version: Version | undefined): Buffer | number | undefined {
   if (start[0]! >> 4 !== PUBLISH) return undefined;
-  let at = 1;
-  while (start[at++]! >= 0x80);
-  const end = at + 2 <= start.length ? at + 2 + start.readUInt16BE(at) : Infinity;
-  return end <= start.length ? start.subarray(at + 2, end) : undefined;
+  const fields = new FieldReader().open(start, 1, start.length);
+  try {
+    fields.varint();
+    const topic = start.subarray(fields.skip(fields.uint16()), fields.at);
+    if (topic.length > 0 || version !== 5) return topic;
+    if ((start[0]! & QOS_BITS) !== 0) fields.uint16();
+    return readProperties(fields, 'publish')?.topicAlias;
+  } catch (error) {
+    // If the packet is malformed, the decoder says so once it is complete.
+    if (error instanceof PacketError) return undefined;
+    throw error;
+  }
 }

@@ -148,8 +148,8 @@ export interface PacketHandler {
   /** Both return false to leave the packet unread. They must then have paused the reader. */
   onPublish(packet: PublishView): boolean;
   onAck(type: AckType, id: number, reason: number): boolean;
-  /** A PUBLISH of `bytes` has begun. It may pause the reader, and is then called again later. */
-  onLargePublish?(topic: Buffer, bytes: number): void;
+  /** A PUBLISH of `bytes` has begun. It may pause the reader, and is then called again later. A number is an alias. */
+  onLargePublish?(topic: Buffer | number, bytes: number): void;
   /** `isFollowed`: the next packet is a SUBSCRIBE too, and has begun to arrive. */
   onSubscribe(id: number, filters: readonly FilterRequest[], isFollowed: boolean): void;
   onUnsubscribe(id: number, filters: readonly string[]): void;
