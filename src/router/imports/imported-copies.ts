@@ -36,9 +36,14 @@ interface Arrival extends ImportedCopy {
   readonly match: MatchResult;
 }
 
-/** Undefined if a mapping drops the message. */
-export function arrivalIn(router: Accounts, account: string, subject: Buffer): Arrival | undefined {
-  const source = new Source('request', router.account(account));
+/** Undefined if a mapping drops the message. `nextDraw`: see `Publisher`. */
+export function arrivalIn(router: Accounts, account: string, subject: Buffer, nextDraw?: number): Arrival | undefined {
+  const subjects = router.account(account);
+  const source = new Source(
+    'request',
+    subjects,
+    nextDraw === undefined ? undefined : { ...subjects.ownPublisher, nextDraw },
+  );
   const message = new Message();
   message.setSubject(subject, 0, subject.length);
   const mapped = router.path.map(source, message, false);

@@ -4,9 +4,10 @@
  */
 import { type Accounts, arrivalIn, arrivalsAfter } from '../imports/imported-copies.ts';
 import type { NodePeer } from '../subscription.ts';
+import type { Publisher } from '../types.ts';
 
-export function linksAhead(router: Accounts, account: string, subject: Buffer): NodePeer[] {
-  const first = arrivalIn(router, account, subject);
+export function linksAhead(router: Accounts, { account, nextDraw }: Publisher, subject: Buffer): NodePeer[] {
+  const first = arrivalIn(router, account, subject, nextDraw);
   if (first === undefined) return [];
   const arrivals = [first, ...arrivalsAfter(router, first, ({ handlers, plain }) => [...handlers, ...plain])];
   return arrivals.flatMap(({ match }) => match.hops.flatMap(({ peer }) => (peer.kind === 'node' ? peer : [])));

@@ -299,6 +299,23 @@ for (const [name, options, connect] of CROWDS) {
 }
 
 linkScenario(
+  'a weighted mapping takes the messages of a crowd the way that was foreseen for them',
+  { app: 'mappings: { "old": [{ dest: wide, weight: 50% }, { dest: near, weight: 50% }] }', ...SECOND_TIER },
+  async (stage) => {
+    const { world } = stage;
+    const [far, near] = [new Audience(stage, 'n2'), new Audience(stage, 'n1', 'near')];
+    const connect = () => Promise.resolve(sendBurst.bind(undefined, clientOf(stage, 'n1'), 'old', 1));
+    const crowds = [await crowdOf(stage, connect), await crowdOf(stage, connect)];
+    world.node('n2').freeze(4000);
+    for (const send of crowds) await send();
+    await near.gets(0.8 * CROWD, 100);
+    const { congestion, pendingBytes } = linkToSecond(stage);
+    assert.ok(congestion.isFull && pendingBytes < 5 * CONGESTED_BYTES, `the link holds ${pendingBytes} bytes`);
+    await stage.eventually('all messages arrive', () => far.count + near.count === 2 * CROWD);
+  },
+);
+
+linkScenario(
   "a frozen node loses none of a crowd's messages, and delays no message for other receivers",
   {},
   async (stage) => {
