@@ -7,10 +7,10 @@ export interface Mismatch {
   readonly theirs: unknown;
 }
 
-/** Times, and facts about the server or the cluster. */
+/** Times, facts about the server or the cluster, and the figures that only Millrace has. */
 const IGNORED: ReadonlySet<string> = new Set([
   ...['created', 'ts', 'time', 'first_ts', 'last_ts', 'last_active', 'pause_remaining'],
-  ...['cluster', 'alternates', 'num_replicas', '_nats.ver'],
+  ...['cluster', 'alternates', 'num_replicas', '_nats.ver', 'millrace'],
 ]);
 const TIME_STAMP = /(?<=Nats-Time-Stamp: )\S+/g;
 /** The last word identifies the origin by the time of its creation. */
