@@ -84,7 +84,7 @@ rule(ConsumerRegistry, {
 rule(InterestSweep, { without: '#stream #consumers' });
 rule(ReplicatedConsumer, { without: 'formerFilters' });
 rule(AckPending, {
-  without: `#seqs #firstDeliveries #lastDeliveries #deliveringNodes #deliveredMs #messageUs #attempts #head #tail #peak #hint`,
+  without: `#seqs #firstDeliveries #lastDeliveries #deliveringNodes #deliveredMs #attemptMs #messageUs #attempts #head #tail #peak #hint`,
   content(pending) {
     const positions = Array.from({ length: pending.tail - pending.head }, (_, at) => pending.head + at);
     const columns = ['seq', 'attempts', 'firstDelivery'] as const;
