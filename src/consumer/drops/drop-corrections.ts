@@ -2,7 +2,6 @@
  * Keeps the leader's own count of a consumer's dropped messages, and corrects that of the replicas: they also count
  * messages whose acks had reached the leader, but not yet the log.
  */
-import type { TimestampUs } from '../../base/brand.ts';
 import type { DropCorrection, ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { DroppedMessages } from '../types.ts';
@@ -26,7 +25,6 @@ export class DropCorrections {
   /** The leader's copy. */
   readonly #state: ReplicatedConsumer;
   #excess = 0;
-  #throughUs = 0;
 
   constructor(state: ReplicatedConsumer) {
     this.#state = state;
@@ -38,22 +36,20 @@ export class DropCorrections {
     const count = Math.min(drop.count, drop.countFor(state));
     if (count > 0) state.dropped = withDrop(state.dropped, { ...drop, count });
     this.#excess += drop.count - count;
-    this.#throughUs = drop.lastUs;
     return this.#excess > 0;
   }
 
   beforeRecord(log: ProgressLog): void {
     if (this.#excess === 0) return;
-    log.correctDrops({ excess: this.#excess, throughUs: this.#throughUs, lastUs: this.#state.dropped?.lastUs ?? 0 });
+    log.correctDrops({ excess: this.#excess, dropped: this.#state.dropped });
     this.#excess = 0;
   }
 }
 
-export function applyCorrection(state: ReplicatedConsumer, { excess, throughUs, lastUs }: DropCorrection): void {
+export function applyCorrection(state: ReplicatedConsumer, { excess, dropped: leaders }: DropCorrection): void {
   const { dropped } = state;
   if (dropped === undefined) return;
   const count = dropped.count - excess;
-  // Further messages may have been dropped since the leader proposed this.
-  const trueUs = dropped.lastUs > throughUs ? dropped.lastUs : (lastUs as TimestampUs);
-  state.dropped = count > 0 ? { count, cause: dropped.cause, lastUs: trueUs } : undefined;
+  // A higher count means that further messages were dropped after the leader had proposed this.
+  state.dropped = count > (leaders?.count ?? 0) ? { ...dropped, count } : leaders;
 }

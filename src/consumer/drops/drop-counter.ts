@@ -9,7 +9,7 @@
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { lowerBound } from '../../base/collections/lower-bound.ts';
-import type { DropCause, DropListener, SeqList, StreamIndex } from '../../stream/index.ts';
+import type { DropCause, DropListener, StreamIndex } from '../../stream/index.ts';
 import type { ConsumerRegistry } from '../consumer-registry.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
@@ -100,7 +100,7 @@ export class DropCounter implements DropListener {
   #count(registration: Registration, seqs: Seqs, matching: readonly Seqs[]): void {
     const { replicated } = registration;
     const countFor = (state: ReplicatedConsumer): number =>
-      matching.reduce((sum, each) => sum + countAhead(state, replicated.initial, each), countTracked(state, seqs));
+      matching.reduce((sum, each) => sum + countAhead(state, each), countTracked(state, seqs));
     const previousUs = replicated.dropped?.lastUs ?? 0;
     const drop = { count: countFor(replicated), cause: this.#cause, lastUs: this.#atUs, previousUs, countFor };
     if (drop.count === 0) return;
@@ -134,17 +134,14 @@ function countTracked(state: ReplicatedConsumer, seqs: Seqs): number {
 }
 
 /** Counts those that the consumer has not reached yet. */
-function countAhead(state: ReplicatedConsumer, initial: SeqList, matching: Seqs): number {
-  // To finish the list of `last_per_subject` here would block the event loop.
-  if (!initial.isReady) return 0;
-  const from = positionOf(matching, state.deliveredStreamSeq + 1);
-  const listed = initial.seqs;
+function countAhead(state: ReplicatedConsumer, matching: Seqs): number {
+  // Only the initial list tells which older messages `last_per_subject` wants, and a replica may still be computing it.
+  const leftOutThrough = state.config.deliverPolicy === 'last_per_subject' ? state.earlierEpochsThrough : 0;
+  const from = positionOf(matching, Math.max(state.deliveredStreamSeq, leftOutThrough) + 1);
   const mayTrackAhead = state.jobs !== undefined && state.tracksBelow(matching.at(-1)! + 1);
-  if (listed.length === 0 && !mayTrackAhead) return matching.length - from;
-  const isWanted = (seq: number): boolean => seq > (listed.at(-1) ?? 0) || listed[positionOf(listed, seq)] === seq;
-  return matching.slice(from).filter((seq) => isWanted(seq) && !state.tracks(seq)).length;
+  return mayTrackAhead ? matching.slice(from).filter((seq) => !state.tracks(seq)).length : matching.length - from;
 }
 
-function positionOf(seqs: ArrayLike<number>, seq: number): number {
+function positionOf(seqs: Seqs, seq: number): number {
   return lowerBound(seqs.length, (at) => seqs[at]! < seq);
 }

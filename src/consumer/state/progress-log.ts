@@ -11,7 +11,7 @@
 import { ByteWriter, type ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { NO_DELIVERING_NODES } from '../../base/delivery/delivery-stamp.ts';
 import { invariant } from '../../base/errors.ts';
-import type { DeadReason, ReplaySchedule } from '../types.ts';
+import type { DeadReason, DroppedMessages, ReplaySchedule } from '../types.ts';
 import { DEAD_REASONS } from './dead-messages.ts';
 
 /** A log lives long, so its writer starts with no memory from Node's pool. */
@@ -55,11 +55,10 @@ const STEP = {
   correctDrops: 29,
 } as const;
 
-/** Of the messages that were dropped up to `throughUs`, `excess` had been finished. The last other one went at `lastUs`. */
+/** The replicas have counted `excess` messages as dropped that were finished. `dropped` is the leader's own count. */
 export interface DropCorrection {
   readonly excess: number;
-  readonly throughUs: number;
-  readonly lastUs: number;
+  readonly dropped?: DroppedMessages | undefined;
 }
 
 /** Receives the steps of a progress entry. Ranges cover the sequences [seq, seq + count). */
@@ -263,9 +262,9 @@ export class ProgressLog {
     this.#seq(seq);
   }
 
-  correctDrops({ excess, throughUs, lastUs }: DropCorrection): void {
+  correctDrops(correction: DropCorrection): void {
     this.#step(STEP.correctDrops);
-    for (const value of [excess, throughUs, lastUs]) this.#writer.varint(value);
+    this.#writer.sizedText(JSON.stringify(correction));
   }
 
   scheduleReplay(replay: ReplaySchedule): void {
@@ -433,7 +432,7 @@ export function replaySteps(reader: ByteReader, steps: ProgressSteps): void {
         steps.raiseFloor(reader.varint(), (lastSeq += reader.signed()));
         break;
       case STEP.correctDrops:
-        steps.correctDrops({ excess: reader.varint(), throughUs: reader.varint(), lastUs: reader.varint() });
+        steps.correctDrops(JSON.parse(reader.sizedText()) as DropCorrection);
         break;
       default:
         invariant(false, `unknown progress step ${kind}`);
