@@ -23,6 +23,14 @@ const SHOWN: Readonly<Record<string, readonly (string | RegExp)[]>> = {
     'somebody else has changed the discount meanwhile',
     'shop.currency is gone',
   ],
+  'lock.ts': [
+    'ben has to wait',
+    'the report takes "anna 1"',
+    'the report takes "ben 1"',
+    'the report refuses "anna 2"',
+    'anna has lost the lock',
+    'the lock is free again',
+  ],
   'request-reply.ts': ['{"article":"bread","price":50}', '{"article":"cheese","price":60}', 'nobody tells the weather'],
   'order-by-key.ts': [
     "anna's payment failed, so her other steps wait",

@@ -53,6 +53,19 @@ describe('key-value buckets', () => {
     assert.equal(await kv('rm', other, '--force'), `Deleted ${other}.\n`);
   });
 
+  test('a lock that is renewed with a TTL still expires, and only its holder can renew it', async () => {
+    const locks = uniqueName('locks');
+    await kv('add', locks, '--marker-ttl', '1m');
+    await kv('create', locks, 'build', 'anna', '--ttl', '1h');
+    const renew = (revision: string): Promise<Outcome> =>
+      millrace.run(['kv', 'update', locks, 'build', 'anna', revision, '--ttl', '1s']);
+    failed(await renew('7'), 'build is no longer at revision 7');
+    assert.equal((await renew('1')).stdout, 'build is at revision 2\n');
+    await waitFor('a free lock', async () => (await millrace.run(['kv', 'create', locks, 'build', 'ben'])).code === 0);
+    failed(await renew('2'), 'build is no longer at revision 2');
+    await kv('rm-bucket', locks, '--force');
+  });
+
   test('history and watch print all changes', async () => {
     await kv('put', bucket, 'h', 'one');
     await kv('put', bucket, 'h', 'two');

@@ -26,7 +26,7 @@ export const PUT = command({
   examples: [
     'kv put settings theme dark',
     'kv put settings package --file package.json',
-    'kv put locks build anna --ttl 30s',
+    'kv put sessions anna online --ttl 30s',
   ],
   run: async ({ bucket, key, value, file, ttl }, context) => {
     const content = await readBody(context, value, file);
@@ -38,21 +38,29 @@ export const PUT = command({
 interface PutOptions {
   /** Milliseconds. */
   readonly ttl: number | undefined;
+  /** Store the value only if the key is at this revision. */
+  readonly previousSeq?: number;
   readonly context: Context;
 }
 
 /** Publishes the value, as the client library's `put` has no TTL. Returns the revision. */
 async function put(kv: Bucket, key: string, content: string | Uint8Array, options: PutOptions): Promise<number> {
-  const { ttl, context } = options;
+  const { ttl, context, ...condition } = options;
   const timeout = context.settings.timeoutMs;
-  if (ttl === undefined) return kv.put(key, content, { timeout });
+  if (ttl === undefined) return kv.put(key, content, { timeout, ...condition });
   kv.validateKey(key);
-  const ack = await kv.js.publish(kv.subjectForKey(key, true), content, { timeout, ttl: formatGoDuration(ttl) });
+  const expect = condition.previousSeq === undefined ? {} : { lastSubjectSequence: condition.previousSeq };
+  const ack = await kv.js.publish(kv.subjectForKey(key, true), content, {
+    timeout,
+    expect,
+    ttl: formatGoDuration(ttl),
+  });
   return ack.seq;
 }
 
 export const CREATE = command({
   summary: 'Set the value of a key that has no value yet',
+  details: 'With --ttl it takes a lock, which "kv update --ttl" renews and "kv del --revision" releases.',
   parameters: {
     bucket: BUCKET,
     key: KEY,
@@ -76,17 +84,19 @@ export const CREATE = command({
 
 export const UPDATE = command({
   summary: 'Set the value of a key if it is still at a revision',
+  details: "The new value doesn't inherit the --ttl of the old one. To renew a lock, give it again.",
   parameters: {
     bucket: BUCKET,
     key: KEY,
     value: optional(argument('VALUE', 'New value; "-" reads it from stdin')),
     revision: numberArgument('REVISION', 'Expected current revision'),
+    ttl: TTL,
   },
-  examples: ['kv update settings theme light 1'],
-  run: async ({ bucket, key, value, revision }, context) => {
+  examples: ['kv update settings theme light 1', 'kv update locks build anna 1 --ttl 30s'],
+  run: async ({ bucket, key, value, revision, ttl }, context) => {
     const content = await readBody(context, value);
     const kv = await openBucket(context, bucket);
-    const updating = kv.update(key, content, revision, context.settings.timeoutMs);
+    const updating = put(kv, key, content, { ttl, previousSeq: revision, context });
     await stored(context, bucket, key, await updating.catch(explainConflict(key, revision)));
   },
 });
