@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { isObject } from '../base/text/json-fields.ts';
 import type { Context } from './context.ts';
 import { ToolError } from './failure.ts';
+import { brokenLineOf } from './json-text.ts';
 import { formatDuration, fromNanos } from './units.ts';
 import { wholeText } from './whole-text.ts';
 
@@ -14,7 +15,9 @@ export async function readJsonFile(path: string): Promise<unknown> {
     return JSON.parse(text);
   } catch (error) {
     // The message may quote several lines of the file.
-    throw new ToolError(`${path}: ${(error as SyntaxError).message.replace(/\s+/g, ' ')}`, { cause: error });
+    const message = (error as SyntaxError).message.replace(/\s+/g, ' ');
+    const line = / \(line \d+ column \d+\)$/.test(message) ? '' : ` (line ${brokenLineOf(text)})`;
+    throw new ToolError(`${path}: ${message}${line}`, { cause: error });
   }
 }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { replaceDurably } from '../../base/files/durable-files.ts';
 import { systemFiles } from '../../base/platform/system-files.ts';
 import { ToolError } from '../failure.ts';
+import { parseJson } from '../json-text.ts';
 
 const OWNER_ONLY = { mode: 0o600 } as const;
 const OPERATOR = 'operator.json';
@@ -90,7 +91,8 @@ export class OperatorFiles {
 
   async #read(file: string, missing: string): Promise<SigningIdentity> {
     try {
-      return JSON.parse(await readFile(join(this.#directory, file), 'utf8')) as SigningIdentity;
+      const path = join(this.#directory, file);
+      return parseJson(await readFile(path, 'utf8'), path) as SigningIdentity;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new ToolError(missing, { cause: error });
       throw error;

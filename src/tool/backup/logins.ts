@@ -4,10 +4,11 @@
  */
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { isObject, parseObject } from '../../base/text/json-fields.ts';
+import { isObject } from '../../base/text/json-fields.ts';
 import { SavedContexts, type ConnectionSettings, type Environment } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { AdvisedError, describe, ToolError, UsageError } from '../failure.ts';
+import { parseJson } from '../json-text.ts';
 import { text } from '../parameters/index.ts';
 import { wholeText } from '../whole-text.ts';
 import { accountOf } from './account-names.ts';
@@ -48,23 +49,29 @@ export class Logins {
     const fail = (problem: string): never => {
       throw new ToolError(`${file ?? 'MILLRACE_LOGINS'}: ${problem}`);
     };
-    const fieldsOf = (value: unknown, known: readonly string[]): Readonly<Record<string, unknown>> => {
-      if (!isObject(value)) return fail(`expected a JSON object with some of ${known.join(', ')}`);
+    const fieldsOf = (value: unknown, known: readonly string[], place: string): Readonly<Record<string, unknown>> => {
+      if (!isObject(value)) return fail(`${place}expected a JSON object with some of ${known.join(', ')}`);
       const unknown = Object.keys(value).find((field) => !known.includes(field));
-      return unknown === undefined ? value : fail(`"${unknown}" is none of ${known.join(', ')}`);
+      return unknown === undefined ? value : fail(`${place}"${unknown}" is none of ${known.join(', ')}`);
     };
-    const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : fail('expected a list'));
-    const textOf = (value: unknown): string => (typeof value === 'string' ? value : fail('expected a text in quotes'));
-    const entryOf = (value: unknown): Entry => {
-      const fields = Object.entries(fieldsOf(value, ['account', ...CREDENTIALS]));
-      return Object.fromEntries(fields.map(([field, each]) => [field, textOf(each)]));
+    const textOf = (value: unknown, name: string): string =>
+      typeof value === 'string' ? value : fail(`${name}: expected a text in quotes`);
+    const entryOf = (value: unknown, name: string): Entry => {
+      const fields = Object.entries(fieldsOf(value, ['account', ...CREDENTIALS], `${name}: `));
+      return Object.fromEntries(fields.map(([field, each]) => [field, textOf(each, `"${field}" of ${name}`)]));
     };
-    const all = fieldsOf(json === undefined ? {} : json, ['logins', 'system', 'left_out', 'expected']);
+    const listOf = (value: unknown, field: string): readonly unknown[] =>
+      Array.isArray(value) ? value : fail(`"${field}": expected a list`);
+    const all = fieldsOf(json === undefined ? {} : json, ['logins', 'system', 'left_out', 'expected'], '');
+    const namesIn = (field: string): string[] =>
+      listOf(all[field] ?? [], field).map((each, at) => textOf(each, `entry ${at + 1} of "${field}"`));
+    const { logins, system } = all;
     this.isGiven = json !== undefined;
-    this.leftOut = listOf(all['left_out'] ?? []).map(textOf);
-    this.expected = listOf(all['expected'] ?? []).map(textOf);
-    this.#entries = all['logins'] === undefined ? undefined : listOf(all['logins']).map(entryOf);
-    this.#system = all['system'] === undefined ? undefined : entryOf(all['system']);
+    this.leftOut = namesIn('left_out');
+    this.expected = namesIn('expected');
+    this.#entries =
+      logins === undefined ? undefined : listOf(logins, 'logins').map((each, at) => entryOf(each, `login ${at + 1}`));
+    this.#system = system === undefined ? undefined : entryOf(system, '"system"');
     this.#directory = file === undefined ? '.' : dirname(file);
     this.#context = context;
     if (this.#entries?.length === 0) fail('"logins" is empty');
@@ -74,12 +81,12 @@ export class Logins {
   static async read(option: string | undefined, context: Context): Promise<Logins> {
     const given = option ?? (context.io.env['MILLRACE_LOGINS'] || undefined);
     if (given === undefined) return new Logins(undefined, undefined, context);
-    // An error would quote a password if it took the content for a file's name, or repeated the words of JSON.parse.
+    // An error would quote a password if it took the content for a file's name.
     const file = /^\s*[[{]|"/.test(given) ? undefined : given;
     if (option !== undefined && file === undefined)
       throw new UsageError('--logins takes the name of a file; only MILLRACE_LOGINS can have its content');
     const content = file === undefined ? given : wholeText(await readFile(file), file);
-    return new Logins(parseObject(Buffer.from(content)) ?? null, file, context);
+    return new Logins(parseJson(content, file ?? 'MILLRACE_LOGINS'), file, context);
   }
 
   /** True if there is a list of logins, which takes the place of the command's own. */

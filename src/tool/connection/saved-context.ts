@@ -5,8 +5,10 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { isObject } from '../../base/text/json-fields.ts';
 import { decodeText } from '../../base/text/text-encoding.ts';
 import { ToolError } from '../failure.ts';
+import { parseJson } from '../json-text.ts';
 import { wholeText } from '../whole-text.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -48,13 +50,10 @@ export class SavedContexts {
   /** @throws {ToolError} if it does not exist or can't be read */
   read(name: string): SavedContext {
     const text = wholeText(this.#bytesOf(name), this.#path(name));
-    try {
-      // The `nats` tool writes empty fields for settings that were not given.
-      const fields = JSON.parse(text) as Readonly<Record<string, unknown>>;
-      return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
-    } catch (error) {
-      throw new ToolError(`${this.#path(name)} is not JSON`, { cause: error });
-    }
+    const fields = parseJson(text, this.#path(name));
+    if (!isObject(fields)) throw new ToolError(`${this.#path(name)} is not a JSON object`);
+    // The `nats` tool writes empty fields for settings that were not given.
+    return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
   }
 
   /** For a listing, in which an unreadable character does no harm, and one broken file must not hide the others. */
