@@ -72,7 +72,7 @@ test('an origin that has survived, or was restored before, does not hold up its 
   ];
   assert.deepEqual(plan(beside({ kind: 'original' })), ['A needs other name', 'restore B']);
   assert.deepEqual(plan(beside({ kind: 'original' }), { dryRun: true }), ['verify A', 'restore B']);
-  const restored = beside({ kind: 'restored', info: info({}, 100), ancestors: [] });
+  const restored = beside({ kind: 'restored', info: info({}, 100), ancestors: [], isWhole: false });
   assert.deepEqual(plan(restored, { merge: true }), ['keep A', 'restore B']);
 });
 

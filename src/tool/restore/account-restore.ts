@@ -31,7 +31,7 @@ type Request = Input<typeof PARAMETERS>;
 export const ACCOUNT_RESTORE = command({
   summary: 'Restore all streams of one or more accounts',
   details:
-    'It takes the last run that has finished. A stream that programs or MQTT devices have created again makes way, and keeps its messages and consumers, though a stream in which programs have stored messages needs --merge. Other streams that exist are reported as failures, and not changed. An origin is restored or refused together with its mirrors and sources.',
+    'It takes the last run that has finished. A stream that programs or MQTT devices have created again makes way, and keeps its messages and consumers, though a stream in which programs have stored messages needs --merge. A stream that was restored before, and still has all its messages, stays. Other streams that exist are reported as failures, and not changed. An origin is restored or refused together with its mirrors and sources.',
   parameters: PARAMETERS,
   examples: ['account restore ./backup', 'account restore ./backup --dry-run --logins logins.json'],
   run: async (input, context) => {
@@ -57,6 +57,7 @@ export const ACCOUNT_RESTORE = command({
         ...input,
         account: { directory, partial, stream: chosen, only: isShared ? name : undefined },
         accountName: name,
+        keepsRestored: true,
         inBackup: run.streams.map((each) => each.name),
         elsewhere: saved.flatMap((other) =>
           other === account ? [] : other.run.streams.flatMap((each) => each.run ?? []),

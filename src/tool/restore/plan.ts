@@ -69,6 +69,8 @@ export interface PlanOptions {
   readonly merge: boolean;
   readonly allowRepeats: boolean;
   readonly dryRun: boolean;
+  /** Whether a stream that an earlier restore has brought back whole counts as restored, even without `merge`. */
+  readonly keepsRestored?: boolean;
 }
 
 const ACTIONS = { none: 'restore', written: 'merge', restored: 'keep', original: 'verify', other: 'verify' } as const;
@@ -204,10 +206,7 @@ function actionOf({ occupant }: Member): Step<Member>['action'] {
 function obstaclesOf(member: Member, all: readonly Member[], options: PlanOptions): Obstacle[] {
   const { name, occupant, obstacle, isStale } = member;
   if (obstacle !== undefined) return [obstacle];
-  if (isTaken(member, options)) {
-    const refusal = new ApiRefusal(`stream name already in use: ${name} is taken by another stream`, NAME_IN_USE);
-    return [{ reason: new AdvisedError(refusal, MAKING_WAY), remedy: 'other name' }];
-  }
+  if (isTaken(member, options)) return [{ reason: nameInUse(member), remedy: 'other name' }];
   const found: Obstacle[] = [];
   if ((occupant.kind === 'recreated' || occupant.kind === 'written') && !member.isBegun)
     found.push(...member.followers.flatMap((follower) => harmOfMerge(member, occupant.info, follower, options) ?? []));
@@ -223,10 +222,25 @@ function obstaclesOf(member: Member, all: readonly Member[], options: PlanOption
 }
 
 /** A dry run may check the backup of a running server, or a move back to the server that still has the closed stream. */
-function isTaken({ occupant: { kind }, config, isBegun }: Member, { merge, dryRun }: PlanOptions): boolean {
-  if (kind === 'original') return !dryRun;
-  const isInTheWay = kind === 'other' || (kind === 'restored' && !merge && !isBegun);
+function isTaken(
+  { occupant, config, isBegun }: Member,
+  { merge, dryRun, keepsRestored = false }: PlanOptions,
+): boolean {
+  if (occupant.kind === 'original') return !dryRun;
+  const isInTheWay =
+    occupant.kind === 'restored'
+      ? !(merge || isBegun || (keepsRestored && occupant.isWhole))
+      : occupant.kind === 'other';
   return isInTheWay && !(dryRun && isClosed(config));
+}
+
+function nameInUse({ name, occupant }: Member): AdvisedError {
+  const refusal = (reason: string, advice: string): AdvisedError =>
+    new AdvisedError(new ApiRefusal(`stream name already in use: ${name} ${reason}`, NAME_IN_USE), advice);
+  if (occupant.kind === 'original') return refusal('still exists', MAKING_WAY);
+  if (occupant.kind !== 'restored') return refusal('is taken by another stream', MAKING_WAY);
+  const difference = occupant.isWhole ? '' : ', but from another run, or messages have been removed since';
+  return refusal(`was restored before${difference}`, 'To accept it as it is, add --merge.');
 }
 
 /** A merge gives the newer messages other sequences, so a follower finds a history that it doesn't know. */

@@ -41,8 +41,13 @@ export type Occupant =
   | { readonly kind: 'recreated'; readonly info: StreamInfo; readonly holdings: readonly string[] }
   /** A recreated stream with messages, which needs `--merge`. */
   | { readonly kind: 'written'; readonly info: StreamInfo }
-  /** It has the backup's messages already. */
-  | { readonly kind: 'restored'; readonly info: StreamInfo; readonly ancestors: readonly Ancestor[] }
+  /** It has the backup's history already. `isWhole`: it was restored from this very run, and has all its messages. */
+  | {
+      readonly kind: 'restored';
+      readonly info: StreamInfo;
+      readonly ancestors: readonly Ancestor[];
+      readonly isWhole: boolean;
+    }
   /** The stream that the backup was made of. */
   | { readonly kind: 'original' }
   /** `usedCopy`: it was created again as a mirror or source, and has stored messages since. */
@@ -81,7 +86,8 @@ async function classify(
   if (info.created === backup.created) return { kind: 'original' };
   if (!api.isOurs) return { kind: 'other' };
   const all = await ancestorsOf(api, info);
-  if (wasRestored(info, all, backup)) return { kind: 'restored', info, ancestors: all };
+  if (wasRestored(info, all, backup))
+    return { kind: 'restored', info, ancestors: all, isWhole: hasAllOf(backup, info, all) };
   const holdings = all.map(([identity]) => identity).filter((identity) => identity.startsWith(HOLDING_PREFIX));
   const ancestors = all.filter(([identity]) => !holdings.includes(identity));
   if (!isRecreated(info, ancestors, backup)) return { kind: 'other' };
@@ -189,6 +195,13 @@ export function wasRestored({ state, created }: StreamInfo, ancestors: readonly 
   const hasFirst = state.messages > 0 && Date.parse(state.first_ts) === Date.parse(first);
   const isAnonymous = backup.parts.at(-1)!.identity === undefined;
   return isAnonymous && hasFirst && state.last_seq >= lastSeq && Date.parse(first) < Date.parse(created);
+}
+
+/** A sequence that is gone never returns, so a stream that lacks no more sequences than its backup has lost none. */
+function hasAllOf(backup: Backup, { state }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
+  const saved = backup.parts.at(-1)!.state;
+  const isSameRun = ancestors.some(([identity, seq]) => identity === identityOf(backup) && seq === saved.last_seq);
+  return isSameRun && state.last_seq - state.messages === saved.last_seq - saved.messages;
 }
 
 /** The identities that the stream had before a restore or rescue, oldest first, and then its present one. */

@@ -120,6 +120,46 @@ scenario('one run saves all accounts, and one restore brings back all or the cho
   assert.deepEqual(await tenants.held(), [undefined, 'other']);
 });
 
+for (const [kind, copy] of [
+  ['stream', undefined],
+  ['mirror', { mirror: FROM_APP }],
+  ['source', { sources: [FROM_APP] }],
+] as const) {
+  scenario(
+    `a repeated restore keeps a ${kind} that is back, but doesn't call a purged one restored`,
+    SERVER,
+    async (stage) => {
+      const tenants = new Tenants(stage);
+      await tenants.open({}, copy);
+      await tenants.run('server backup DIR', BOTH);
+      await tenants.lose();
+      await tenants.run('server restore DIR', 'app', 1);
+      assert.match(await tenants.run('server restore DIR', BOTH), /APP: S was restored before, and stays as it is/);
+      await tenants.publish('new');
+      await tenants.run('server restore DIR', BOTH);
+      assert.deepEqual(await tenants.held(), ['app new', copy ? 'app new' : 'other']);
+      assert.ok(await api(tenants.app, 'STREAM.PURGE.S'));
+      assert.match(await tenants.run('server restore DIR', BOTH, 1), /S was restored before, but .* removed since/);
+      await tenants.run('server restore DIR --merge', BOTH);
+    },
+  );
+}
+
+scenario('a stream that was restored from a later run does not pass for an earlier one', SERVER, async (stage) => {
+  const tenants = new Tenants(stage);
+  await tenants.open();
+  await tenants.run('server backup DIR', BOTH);
+  await stage.world.sleep(60_000);
+  await tenants.publish('later');
+  await tenants.run('server backup DIR', BOTH);
+  await tenants.lose();
+  await tenants.run('server restore DIR', BOTH);
+  assert.match(
+    await tenants.run('server restore DIR --at 40s', BOTH, 1),
+    /S was restored before, but from another run/,
+  );
+});
+
 scenario('a run fails for an account without a login, after saving the others', SERVER, async (stage) => {
   const tenants = new Tenants(stage);
   const system = loginOf('operator');
