@@ -121,7 +121,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'stream/records/record-walker.ts': { MESSAGES_PER_MARK: 2 },
   'stream/removal/erasures.ts': { MAX_ERASURES: 2 },
   'stream/removal/purge.ts': { MESSAGES_PER_STEP: 4, MIN_MESSAGES_PER_STEP: 2 },
-  'stream/schedules/schedule-keeper.ts': { MAX_FIRING: 1, MAX_FRESH: 1 },
+  'stream/schedules/schedule-keeper.ts': { MAX_FIRING: 1, MAX_FRESH_PER_SCHEDULE: 1 },
   'stream/store/block-cache.ts': { BLOCK_SLOTS: 8 },
   'stream/store/counts/count-user.ts': { SLICES_WORTH_SAVING: 2 },
   'stream/store/counts/counting.ts': { QUICK_SUBJECTS: 1 },
