@@ -2,6 +2,7 @@
  * Types of the JSON that the server sends to the console's page. Both are compiled against this file, so it imports
  * only types.
  */
+import type { KeepingRules, StreamContent } from '../base/config/edit-effects.ts';
 import type { MqttSessionInfo, MqttSessionPage } from '../base/api/mqtt-session-api.ts';
 
 /** The rows of each view. */
@@ -233,12 +234,13 @@ export interface ConfigEdit {
 /** The fields of `STREAM.INFO` that the console reads. */
 export interface StreamInfo {
   readonly created: string;
-  readonly config: Config & {
-    readonly name: string;
-    readonly subjects?: readonly string[];
-    readonly no_ack?: boolean;
-  };
-  readonly state: { readonly last_seq: number; readonly last_ts: string; readonly num_subjects?: number };
+  readonly config: Config &
+    KeepingRules & {
+      readonly name: string;
+      readonly subjects?: readonly string[];
+      readonly no_ack?: boolean;
+    };
+  readonly state: StreamContent & { readonly last_seq: number; readonly last_ts: string };
 }
 
 /** The fields of `CONSUMER.INFO` that the console reads. */
@@ -251,6 +253,8 @@ export interface ConsumerInfoJson {
     readonly metadata?: Readonly<Record<string, string>>;
   };
   readonly paused?: boolean;
+  readonly num_pending: number;
+  readonly num_ack_pending: number;
   readonly num_waiting?: number;
   readonly push_bound?: boolean;
   readonly delivered: { readonly consumer_seq: number; readonly last_active?: string };

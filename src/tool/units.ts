@@ -1,11 +1,11 @@
 /** Parses and formats quantities: bytes, durations, counts and times. */
-import { LONG_UNITS_MS } from '../base/text/quantity-text.ts';
+import { formatCount, LONG_UNITS_MS } from '../base/text/quantity-text.ts';
 import { sumOfUnits } from '../base/time/go-duration.ts';
 import { ZERO_TIME } from '../base/time/rfc3339.ts';
 import { DAY_MS } from '../base/time/units.ts';
 import { UsageError } from './failure.ts';
 
-export { formatAge, formatBytes, formatDuration } from '../base/text/quantity-text.ts';
+export { formatAge, formatBytes, formatCount, formatCountOf, formatDuration } from '../base/text/quantity-text.ts';
 export { msToNanos as toNanos, nanosToMs as fromNanos } from '../base/time/go-duration.ts';
 
 const BYTE_UNITS: Readonly<Record<string, number>> = {
@@ -68,18 +68,6 @@ export function parseFutureTime(text: string): string {
 /** Formats a limit of the API, in which -1 and sometimes 0 mean "no limit". */
 export function formatLimit(limit: number | undefined, format: (value: number) => string = formatCount): string {
   return limit === undefined || limit <= 0 ? 'unlimited' : format(limit);
-}
-
-/** Formats a count with its noun: `1 message`, `2,998 messages`. */
-export function formatCountOf(count: number, noun: string): string {
-  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
-}
-
-const GROUPS_OF_THREE = /\B(?=(\d{3})+$)/g;
-
-export function formatCount(count: number): string {
-  const [whole, fraction] = String(count).split('.');
-  return whole!.replace(GROUPS_OF_THREE, ',') + (fraction === undefined ? '' : `.${fraction}`);
 }
 
 /** Formats a duration for message headers, whose largest unit is the hour. */

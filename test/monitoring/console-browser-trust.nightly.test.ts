@@ -1,56 +1,13 @@
 /** The web console in a browser, while others change what it shows: it undoes nothing, and says only what is true. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AckPolicy, connect, nanos, RetentionPolicy, type JetStreamClient, type JetStreamManager } from 'nats';
-import type { NatsConnection } from 'nats';
-import type { Locator, Page } from 'playwright-core';
+import { connect, nanos, RetentionPolicy } from 'nats';
 import { needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answer, button, follow, logIn, shows, withPage } from './console-stage.ts';
-
-const WORKER = { durable_name: 'w', ack_policy: AckPolicy.Explicit, ack_wait: nanos(3_600_000) };
-
-interface Scene {
-  readonly page: Page;
-  readonly client: NatsConnection;
-  readonly js: JetStreamClient;
-  readonly jsm: JetStreamManager;
-  /** Goes to a page of the console, such as `streams/$G/ORDERS`. */
-  readonly visit: (path: string) => Promise<unknown>;
-}
-
-/** Defines a test that begins after a login. */
-function scene(title: string, body: (scene: Scene) => Promise<void>): void {
-  test(title, { skip: needsChromium }, () =>
-    withPage(async ({ client, page, address }) => {
-      const [js, jsm] = [client.jetstream(PATIENT), await client.jetstreamManager(PATIENT)];
-      await page.goto(`${address}#/connections`);
-      await logIn(page, 'ops');
-      await body({ page, client, js, jsm, visit: (path) => page.goto(`${address}#/${path}`) });
-    }),
-  );
-}
-
-const sees = (within: Page | Locator, text: string | RegExp): Promise<void> => within.getByText(text).first().waitFor();
-const item = (within: Page | Locator, hasText: string | RegExp): Locator =>
-  within.locator('details', { hasText }).first();
-
-async function openDialog(within: Page | Locator, page: Page, name: string): Promise<void> {
-  await button(within, name).first().click();
-  await page.getByRole('dialog').waitFor();
-}
-
-async function isRefused(page: Page, why: string): Promise<void> {
-  await sees(page.getByRole('alert'), why);
-  await answer(page, 'Cancel');
-}
-
-async function takeJob(client: NatsConnection, stream: string, reply?: string): Promise<void> {
-  const job = await client.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.w`, '', { ...PATIENT, noMux: true });
-  if (reply !== undefined) await client.request(job.reply!, reply, PATIENT);
-}
+import { answer, button, follow, isRefused, item, logIn, openDialog, scene, sees } from './console-stage.ts';
+import { shows, takeJob, withPage, WORKER } from './console-stage.ts';
 
 scene('an edit of a stream changes only its own fields, and refuses one that was changed meanwhile', async (s) => {
   const { page, jsm, visit } = s;

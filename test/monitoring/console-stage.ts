@@ -1,9 +1,10 @@
 /** A server and a browser for the tests of the console, and the steps that a user takes on its pages. */
 import assert from 'node:assert/strict';
-import { after } from 'node:test';
-import { connect, type NatsConnection } from 'nats';
+import { after, test } from 'node:test';
+import { AckPolicy, connect, nanos, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { launchBrowser } from '../harness/browser.ts';
+import { launchBrowser, needsChromium } from '../harness/browser.ts';
+import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 
 const PATIENCE_MS = 60_000;
@@ -86,4 +87,47 @@ export async function logIn(page: Page, user: string): Promise<void> {
 /** Waits until the figure with this title has this value. */
 export function shows(within: Page | Locator, title: string, value: string): Promise<void> {
   return within.locator(`dt:text-is("${title}") + dd:text-is("${value}")`).waitFor();
+}
+
+export const WORKER = { durable_name: 'w', ack_policy: AckPolicy.Explicit, ack_wait: nanos(3_600_000) };
+
+interface Scene {
+  readonly page: Page;
+  readonly client: NatsConnection;
+  readonly js: JetStreamClient;
+  readonly jsm: JetStreamManager;
+  /** Goes to a page of the console, such as `streams/$G/ORDERS`. */
+  readonly visit: (path: string) => Promise<unknown>;
+}
+
+/** Defines a test that begins after a login. */
+export function scene(title: string, body: (scene: Scene) => Promise<void>): void {
+  test(title, { skip: needsChromium }, () =>
+    withPage(async ({ client, page, address }) => {
+      const [js, jsm] = [client.jetstream(PATIENT), await client.jetstreamManager(PATIENT)];
+      await page.goto(`${address}#/connections`);
+      await logIn(page, 'ops');
+      await body({ page, client, js, jsm, visit: (path) => page.goto(`${address}#/${path}`) });
+    }),
+  );
+}
+
+export const sees = (within: Page | Locator, text: string | RegExp): Promise<void> =>
+  within.getByText(text).first().waitFor();
+export const item = (within: Page | Locator, hasText: string | RegExp): Locator =>
+  within.locator('details', { hasText }).first();
+
+export async function openDialog(within: Page | Locator, page: Page, name: string): Promise<void> {
+  await button(within, name).first().click();
+  await page.getByRole('dialog').waitFor();
+}
+
+export async function isRefused(page: Page, why: string): Promise<void> {
+  await sees(page.getByRole('alert'), why);
+  await answer(page, 'Cancel');
+}
+
+export async function takeJob(client: NatsConnection, stream: string, reply?: string): Promise<void> {
+  const job = await client.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.w`, '', { ...PATIENT, noMux: true });
+  if (reply !== undefined) await client.request(job.reply!, reply, PATIENT);
 }

@@ -26,6 +26,18 @@ export function formatMebibytes(bytes: number): string {
   return `${Math.ceil(bytes / BYTES['MiB']!)} MiB`;
 }
 
+/** Formats a count with its noun: `1 message`, `2,998 messages`. */
+export function formatCountOf(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+const GROUPS_OF_THREE = /\B(?=(\d{3})+$)/g;
+
+export function formatCount(count: number): string {
+  const [whole, fraction] = String(count).split('.');
+  return whole!.replace(GROUPS_OF_THREE, ',') + (fraction === undefined ? '' : `.${fraction}`);
+}
+
 /** `1.5k`, `27M`. */
 export function formatShortCount(count: number): string {
   return inLargestUnit(count, THOUSANDS, 10).join('');

@@ -72,7 +72,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
     const edit = async (): Promise<void> => {
-      await putKey(name, { key, value: editableText(message) });
+      await putKey(name, { key, value: editableText(message), revision: message.seq });
       list.reset();
     };
     return messageItem(name, message, {

@@ -23,8 +23,8 @@ export function publish(name: StreamName): Promise<void> {
   });
 }
 
-/** `entry`: the key and value that the dialog begins with. */
-export function putKey(name: BucketName, entry = { key: '', value: '' }): Promise<void> {
+/** `entry`: the key, its value and its revision that the dialog begins with. */
+export function putKey(name: BucketName, entry = { key: '', value: '', revision: 0 }): Promise<void> {
   const key = input({ required: true, value: entry.key });
   const value = payloadFields('Value', entry.value);
   return askAndAct({
@@ -33,8 +33,10 @@ export function putKey(name: BucketName, entry = { key: '', value: '' }): Promis
     needs: { account: name.account },
     confirm: 'Put',
     isWide: true,
-    submit: async () => {
-      const { seq } = await request('putKey', { ...name, key: key.value.trim(), data: value.base64() });
+    submit: async (consent) => {
+      const put = { key: key.value.trim(), data: value.base64() };
+      const revision = put.key === entry.key ? entry.revision : 0;
+      const { seq } = await request('putKey', { ...name, ...put, revision, consent });
       return `${key.value} has revision ${seq}`;
     },
   });

@@ -154,8 +154,12 @@ function editStream(name: StreamName, config: Config): Promise<void> {
     isNew: false,
     needs: { account: name.account, operation: `STREAM.UPDATE.${name.stream}` },
     settings: STREAM_SETTINGS,
-    save: async (edited) => {
-      const { isWindowShortened } = await request('saveStream', { ...name, edits: editsBetween(config, edited) });
+    save: async (edited, consent) => {
+      const { isWindowShortened } = await request('saveStream', {
+        ...name,
+        consent,
+        edits: editsBetween(config, edited),
+      });
       return `${name.stream} is changed${isWindowShortened === true ? ', and its duplicate window is shortened to the maximum age' : ''}`;
     },
   });

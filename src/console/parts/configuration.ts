@@ -37,7 +37,7 @@ export interface Editing {
   /** The settings that get an input. All others can be changed in the JSON. */
   readonly settings: readonly Setting[];
   /** Resolves with the notice to show. */
-  readonly save: (config: Config) => Promise<string>;
+  readonly save: (config: Config, consent: string) => Promise<string>;
 }
 
 /** Opens the editor. The JSON is the configuration: an input changes its field there, and follows it. */
@@ -73,7 +73,7 @@ export function editConfig({ title, config, isNew, needs, settings, save }: Edit
     fields: [element('div', { class: 'fields' }, ...fields), whole],
     confirm: isNew ? 'Create' : 'Save',
     isWide: true,
-    submit: () => save(current()),
+    submit: (consent) => save(current(), consent),
   });
 }
 

@@ -1,7 +1,7 @@
 /** Sends the console's requests to the server: for views, for the login, and on behalf of the logged-in user. */
 import type { Answers, View, ViewName, ViewRows } from '../shapes.ts';
 import { VIEW_TIMEOUT_MS } from '../time-limits.ts';
-import { ask, type DialogQuestion } from './dialog.ts';
+import { ask, Warning, type DialogQuestion } from './dialog.ts';
 import { button, byId, element, input, labelled, messageOf, notify, update, type Child } from './elements.ts';
 import { toBase64 } from './payload.ts';
 
@@ -84,8 +84,9 @@ export async function request<Name extends keyof Answers>(
     () => undefined,
   );
   if (response === undefined) throw new Error(NO_ANSWER);
-  const answer = (await response.json().catch(() => ({}))) as { readonly error?: string };
+  const answer = (await response.json().catch(() => ({}))) as { readonly error?: string; readonly consent?: string };
   if (response.ok) return answer as Answers[Name];
+  if (answer.consent !== undefined) throw new Warning(answer.error ?? '', { consent: answer.consent });
   if (response.status === UNAUTHORIZED && authorization === login?.authorization) logOut();
   throw new Error(answer.error ?? `The server answered ${response.status}`);
 }
@@ -103,7 +104,10 @@ export async function act(work: () => Promise<string>): Promise<void> {
 
 /** Like `act`, after a dialog. `submit` resolves with the notice to show. */
 export async function askAndAct(
-  question: Omit<DialogQuestion, 'submit'> & { readonly needs?: Needs; readonly submit: () => Promise<string> },
+  question: Omit<DialogQuestion, 'submit'> & {
+    readonly needs?: Needs;
+    readonly submit: (consent: string) => Promise<string>;
+  },
 ): Promise<void> {
   if (login === undefined && !(await logIn())) return;
   const refusal = question.needs && (await request('permitted', question.needs).then(() => undefined, messageOf));
@@ -113,8 +117,8 @@ export async function askAndAct(
   }
   // A second click may have come while the server was asked.
   if (document.querySelector('dialog[open]') !== null) return;
-  const submit = async (): Promise<void> => {
-    notify(await question.submit());
+  const submit = async (consent: string): Promise<void> => {
+    notify(await question.submit(consent));
   };
   await ask({ ...question, submit });
   dispatchEvent(new Event(CHANGED));

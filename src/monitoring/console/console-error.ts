@@ -11,3 +11,13 @@ export class ConsoleError extends Error {
     this.status = status;
   }
 }
+
+/** Nothing was done, because the user must first read a warning (actions/consent.ts). */
+export class ConsentNeeded extends ConsoleError {
+  readonly consent: string;
+
+  constructor({ warning, consent }: { readonly warning: string; readonly consent: string }) {
+    super(409, warning);
+    this.consent = consent;
+  }
+}

@@ -10,7 +10,7 @@ import type { MonitoringSources } from '../sources.ts';
 import { BadRequest, text } from '../request-fields.ts';
 import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
-import { ConsoleError } from './console-error.ts';
+import { ConsentNeeded, ConsoleError } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
 import { UserSession, type SessionParts } from './user-session.ts';
 import { viewRequest } from './view-request.ts';
@@ -77,6 +77,7 @@ export class Console {
       return json(200, await this.#run(name, request));
     } catch (error) {
       if (error instanceof BadRequest) return json(400, { error: error.message });
+      if (error instanceof ConsentNeeded) return json(error.status, { error: error.message, consent: error.consent });
       if (!(error instanceof ConsoleError)) throw error;
       return json(error.status, { error: error.message });
     }

@@ -1,5 +1,6 @@
 /** The commands that create and change streams. */
 import type { StreamInfo } from '@nats-io/jetstream';
+import { loweredLimits, removalsBy } from '../../base/config/edit-effects.ts';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
@@ -11,7 +12,6 @@ import { checkSwitchedOff } from './settings.ts';
 import { changedConfig, settingsOf, type StreamDocument } from './stream-config.ts';
 import { STREAM_CONFIG_OPTIONS, type StreamConfigInput } from './config-options.ts';
 import { streamText } from './info-text.ts';
-import { loweredLimits, removalText } from './lowered-limits.ts';
 
 export const NAME = nameArgument('STREAM', 'Name of the stream');
 export const FORCE = flag('Skip the confirmation', { short: 'f' });
@@ -113,9 +113,7 @@ export async function editStream(
   const changes = differences(before, after);
   await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
   const lowered = loweredLimits(before, after);
-  for (const removal of lowered.flatMap((limit) => removalText(limit, state) ?? [])) {
-    await context.output.say(`${removal}\n`);
-  }
+  for (const removal of removalsBy(before, after, state, Date.now())) await context.output.say(`${removal.text}\n`);
   if (dryRun) {
     if (context.output.json) await context.output.document(after, String);
     return;

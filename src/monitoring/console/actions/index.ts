@@ -2,12 +2,14 @@
  * The table of the actions that a logged-in user of the console can take, such as reading messages or purging a stream.
  * Most become requests to the JetStream API, with the user's permissions.
  */
+import { formatCountOf } from '../../../base/text/quantity-text.ts';
 import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Gathering } from '../gathering.ts';
-import type { Answers } from '../../../console/shapes.ts';
+import type { Answers, ConsumerInfoJson } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
+import { checkConsent } from './consent.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
 import { readKeys, readObjects } from './entries.ts';
 import { name, type ActionInput } from './input.ts';
@@ -16,7 +18,7 @@ import { deleteMqttSession, listMqttSessions, readMqttSession } from './mqtt-ses
 import { publish, putKey } from './publishing.ts';
 import { readLatestMessages, readMessages, readPayloads, readSubjects } from './reading.ts';
 import { saveConsumer, saveStream } from './saving.ts';
-import { checkShownMessage, shownConsumer } from './shown.ts';
+import { checkShownMessage, presentStream, shownConsumer } from './shown.ts';
 import { StoredMessages } from './stored-messages.ts';
 
 export { withoutContent, type ActionInput } from './input.ts';
@@ -135,9 +137,17 @@ function pauseConsumer(session: UserSession, input: ActionInput): Promise<object
   return session.ask(`CONSUMER.PAUSE.${name(input, 'stream')}.${name(input, 'consumer')}`, until);
 }
 
-async function resetConsumer(session: UserSession, input: ActionInput): Promise<object> {
+async function resetConsumer(session: UserSession, input: ActionInput, { gathering }: ActionContext): Promise<object> {
   const [consumer, seq] = [`${name(input, 'stream')}.${name(input, 'consumer')}`, sequence(input, 'seq')];
   // A reset of a consumer that doesn't exist gets no answer at all.
-  await session.ask(`CONSUMER.INFO.${consumer}`);
+  const info = await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${consumer}`);
+  const { config, state } = await presentStream(session, input, gathering);
+  const unfinished = info.num_pending + info.num_ack_pending;
+  if (seq > state.last_seq + (unfinished === 0 ? 1 : 0)) {
+    const later = seq > state.last_seq + 1 ? `, and all new ones before ${seq}` : '';
+    const removal = config.retention === 'interest' ? ' The stream removes those that no other consumer needs.' : '';
+    const warning = `The last message is ${state.last_seq}, so the consumer will skip ${formatCountOf(unfinished, 'unfinished message')}${later}.${removal}`;
+    checkConsent(input, [{ field: 'seq', text: warning }]);
+  }
   return session.ask(`CONSUMER.RESET.${consumer}`, { seq });
 }

@@ -1,13 +1,16 @@
 /** The console's actions that publish a message to a stream, or set the value of a key. */
+import { WRONG_LAST_SEQUENCE, wrongLastSequence } from '../../../base/api/api-errors.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/matching/subjects.ts';
 import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
-import { text } from '../../request-fields.ts';
-import { ConsoleError } from '../console-error.ts';
+import { sequence, text } from '../../request-fields.ts';
+import { ConsentNeeded, ConsoleError } from '../console-error.ts';
 import type { Answers, StreamInfo } from '../../../console/shapes.ts';
 import { headerBlock, type SessionRequest, type UserSession } from '../user-session.ts';
 import { name, type ActionInput } from './input.ts';
+import { StoredMessages } from './stored-messages.ts';
 
+const KEY_HAS_CHANGED = [wrongLastSequence(0).errCode, WRONG_LAST_SEQUENCE.errCode];
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 
 /** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
@@ -20,24 +23,39 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   return {};
 }
 
+/** With `revision`, a key that has changed since is overwritten only with the user's consent. */
 export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
   if (!isKey(key)) {
     throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
   }
-  const message = messageOf(subjectOfKey({ bucket, key }), input);
-  await streamWithSubject(session, { stream: streamOfBucket(bucket), subject: message.subject });
-  return session.store(message);
+  const [stream, subject] = [streamOfBucket(bucket), subjectOfKey({ bucket, key })];
+  const expected = text(input, 'consent') || String(sequence(input, 'revision') || '');
+  if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
+  const message = messageOf(
+    subject,
+    input,
+    expected === '' ? [] : [`Nats-Expected-Last-Subject-Sequence: ${expected}`],
+  );
+  await streamWithSubject(session, { stream, subject });
+  try {
+    return await session.store(message);
+  } catch (error) {
+    if (!(error instanceof ConsoleError && KEY_HAS_CHANGED.includes(error.apiCode ?? 0))) throw error;
+    const last = await new StoredMessages(session, stream).get({ last_by_subj: subject });
+    const change = last === undefined ? 'was removed' : `got revision ${last.seq}, which you would overwrite,`;
+    throw new ConsentNeeded({ warning: `${key} ${change} after the page showed it.`, consent: String(last?.seq ?? 0) });
+  }
 }
 
-function messageOf(subject: string, input: ActionInput): SessionRequest {
+function messageOf(subject: string, input: ActionInput, ownHeaders: readonly string[] = []): SessionRequest {
   if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
   const lines = text(input, 'headers')
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
   const malformed = lines.find((line) => !HEADER_LINE.test(line));
   if (malformed !== undefined) throw new ConsoleError(400, `The header "${malformed}" must have the form Name: value`);
-  const headers = headerBlock(lines.map(byteString));
+  const headers = headerBlock([...lines.map(byteString), ...ownHeaders]);
   const data = text(input, 'data');
   const payload = Buffer.from(data, 'base64');
   if (payload.toString('base64') !== data) throw new ConsoleError(400, '"data" must be base64');

@@ -3,19 +3,29 @@
  * applied to the present one, and not to the one that the dialog began with.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isValidSubject } from '../../../base/matching/subjects.ts';
+import { removalsBy, type Effect } from '../../../base/config/edit-effects.ts';
+import { isSubjectSubset, isValidSubject } from '../../../base/matching/subjects.ts';
 import { isObject } from '../../../base/text/json-fields.ts';
 import type { Answers, Config, ConfigEdit, ConsumerInfoJson, StreamInfo } from '../../../console/shapes.ts';
 import { BadRequest, object, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
+import type { Gathering } from '../gathering.ts';
 import type { UserSession } from '../user-session.ts';
+import { checkConsent } from './consent.ts';
 import { name, type ActionInput } from './input.ts';
+import { presentStream } from './shown.ts';
+
+interface SavingContext {
+  readonly gathering: Gathering;
+}
 
 export async function saveStream(session: UserSession, input: ActionInput): Promise<Answers['saveStream']> {
   const stream = name(input, 'stream');
   if (input['isNew'] === true) return session.ask(`STREAM.CREATE.${stream}`, object(input, 'config'));
   const edits = editsIn(input);
-  const config = withEdits((await session.ask<StreamInfo>(`STREAM.INFO.${stream}`)).config, edits);
+  const { config: before, state } = await session.ask<StreamInfo>(`STREAM.INFO.${stream}`);
+  const config = withEdits(before, edits);
+  checkConsent(input, [...removalsBy(before, config, state, Date.now()), ...otherLosses(before, config)]);
   const maxAge = Number(config['max_age']);
   // The window can't be longer than the age, and the dialog has no field for it.
   const isWindowShortened =
@@ -26,15 +36,50 @@ export async function saveStream(session: UserSession, input: ActionInput): Prom
   return { isWindowShortened };
 }
 
-export async function saveConsumer(session: UserSession, input: ActionInput): Promise<object> {
+function otherLosses({ name: stream, subjects = [], sealed }: StreamInfo['config'], after: Config): Effect[] {
+  const given = textsIn(after['subjects']);
+  // The server gives a stream that has neither subjects nor sources its name as the subject.
+  const kept = given.length > 0 || after['sources'] !== undefined ? given : [stream];
+  const lost = subjects.filter((subject) => !kept.some((each) => isSubjectSubset(subject, each)));
+  const rest = kept.length === 0 ? '' : `, but only ${kept.join(', ')}`;
+  const isSealing = after['sealed'] === true && sealed !== true;
+  return [
+    ...(lost.length > 0
+      ? [{ field: 'subjects', text: `${stream} will no longer store ${lost.join(', ')}${rest}.` }]
+      : []),
+    ...(isSealing ? [{ field: 'sealed', text: 'A sealed stream can never be changed again.' }] : []),
+  ];
+}
+
+export async function saveConsumer(
+  session: UserSession,
+  input: ActionInput,
+  { gathering }: SavingContext,
+): Promise<object> {
   const [stream, consumer, isNew] = [name(input, 'stream'), name(input, 'consumer'), input['isNew'] === true];
-  const config = isNew
-    ? object(input, 'config')
-    : withEdits((await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`)).config, editsIn(input));
+  const before = isNew ? undefined : await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`);
+  const config = before === undefined ? object(input, 'config') : withEdits(before.config, editsIn(input));
+  if (before !== undefined && before.num_pending + before.num_ack_pending > 0 && narrowsFilter(before.config, config)) {
+    const { retention } = (await presentStream(session, input, gathering)).config;
+    const warning = `${stream} has interest retention, so it may remove the messages that only the former filter matched.`;
+    if (retention === 'interest') checkConsent(input, [{ field: 'filter', text: warning }]);
+  }
   // Client libraries put a single filter into the subject, and permissions may rely on that.
   const filter = text(config, 'filter_subject');
   const operation = `CONSUMER.CREATE.${stream}.${consumer}${isValidSubject(filter) ? `.${filter}` : ''}`;
   return session.ask(operation, { stream_name: stream, config, action: isNew ? 'create' : 'update' });
+}
+
+function narrowsFilter(before: Config, after: Config): boolean {
+  const filtersOf = (config: Config): string[] => {
+    const filters = textsIn([config['filter_subject'], config['filter_subjects']].flat());
+    return filters.length === 0 ? ['>'] : filters;
+  };
+  return filtersOf(before).some((former) => !filtersOf(after).some((filter) => isSubjectSubset(former, filter)));
+}
+
+function textsIn(list: unknown): string[] {
+  return Array.isArray(list) ? list.filter((each): each is string => typeof each === 'string' && each !== '') : [];
 }
 
 function editsIn({ edits }: ActionInput): readonly ConfigEdit[] {

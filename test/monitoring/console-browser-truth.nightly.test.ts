@@ -1,0 +1,71 @@
+/** The web console in a browser: its warnings, notices, states, buttons and lists agree with the server. */
+import assert from 'node:assert/strict';
+import { RetentionPolicy } from 'nats';
+import type { Page } from 'playwright-core';
+import { answer, button, item, openDialog, scene, sees, WORKER } from './console-stage.ts';
+
+const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
+
+async function insist(page: Page, confirm: string): Promise<void> {
+  await page.getByLabel('Do it anyway').check();
+  await answer(page, confirm);
+}
+
+scene('an edit that removes messages or subjects warns first', async ({ page, js, jsm, visit }) => {
+  await jsm.streams.add({ name: 'SHRINK', subjects: ['shrink.>'] });
+  for (let i = 0; i < 5; i++) await js.publish('shrink.a');
+  const messages = async (): Promise<number> => (await jsm.streams.info('SHRINK')).state.messages;
+  await visit('streams/$G/SHRINK');
+  await openDialog(page, page, 'Edit …');
+  await answer(page, 'Save', { Subjects: '' });
+  await warns(page, 'SHRINK will no longer store shrink.>');
+  await answer(page, 'Save', { Subjects: 'shrink.>', 'Maximum age': '100ms' });
+  await warns(page, 'max_age will remove messages');
+  await page.getByLabel('Retention').selectOption('interest');
+  await answer(page, 'Save', { 'Maximum age': '' });
+  await warns(page, 'will remove all of 5 messages');
+  await answer(page, 'Save');
+  await page.getByLabel('Do it anyway').check();
+  // The consent ends with the next change of a field.
+  await page.getByLabel('Retention').selectOption('limits');
+  await answer(page, 'Save', { 'Maximum messages': '2' });
+  await warns(page, 'the oldest 3 of 5 messages');
+  assert.equal(await messages(), 5);
+  await insist(page, 'Save');
+  await sees(page, 'SHRINK is changed');
+  assert.equal(await messages(), 2);
+});
+
+scene('a reset beyond the last message, and a narrower filter, warn first', async ({ page, js, jsm, visit }) => {
+  await jsm.streams.add({ name: 'SKIP', subjects: ['skip.>'], retention: RetentionPolicy.Interest });
+  await jsm.consumers.add('SKIP', WORKER);
+  await js.publish('skip.a');
+  await visit('consumers/$G/SKIP/w');
+  await openDialog(page, page, 'Edit …');
+  await answer(page, 'Save', { 'Filter subject': 'skip.b' });
+  await warns(page, 'only the former filter matched');
+  await answer(page, 'Cancel');
+  await openDialog(page, page, 'Reset …');
+  await answer(page, 'Reset', { 'First sequence': '100' });
+  await warns(page, 'skip 1 unfinished message, and all new ones before 100');
+  assert.equal((await jsm.consumers.info('SKIP', 'w')).num_pending, 1);
+  await insist(page, 'Reset');
+  await sees(page, 'w continues with message 100');
+});
+
+scene("a new value overwrites a client's newer one only after a warning", async ({ page, js, visit }) => {
+  const bucket = await js.views.kv('raced');
+  await bucket.put('theme', 'light');
+  await visit('buckets/$G/raced');
+  await item(page, 'light').locator('summary').click();
+  await openDialog(page, page, 'Put a new value …');
+  await bucket.put('theme', 'dark');
+  await answer(page, 'Put', { Value: 'blue' });
+  await warns(page, 'got revision 2');
+  await bucket.put('theme', 'darker');
+  await insist(page, 'Put');
+  await warns(page, 'got revision 3');
+  await insist(page, 'Put');
+  await sees(page, 'theme has revision 4');
+  await button(page, 'Put a key …').waitFor();
+});
