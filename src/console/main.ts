@@ -13,7 +13,7 @@ import { byId, element, messageOf, notify, type Page } from './parts/elements.ts
 import { REPLACED } from './parts/identity.ts';
 import { findOtherConsoles, showOutage } from './parts/outage.ts';
 import { CHANGED, LOGGED_OUT } from './parts/server.ts';
-import { MAX_REFRESH_PAUSE_MS, REFRESH_MS } from './time-limits.ts';
+import { LATE_ANSWER_MS, MAX_REFRESH_PAUSE_MS, REFRESH_MS } from './time-limits.ts';
 
 /** The pause after a refresh is at least so many times as long as the refresh, so that a large cluster is spared. */
 const PAUSE_FACTOR = 4;
@@ -40,7 +40,14 @@ const SECTIONS = new Map<string, Section>([
       item: (account, stream, consumer) => consumerPage({ account, stream, consumer }),
     },
   ],
-  ['connections', { title: 'Connections', list: connectionsPage, item: (node, id) => connectionPage({ node, id }) }],
+  [
+    'connections',
+    {
+      title: 'Connections',
+      list: connectionsPage,
+      item: (node, id, serverId) => connectionPage({ node, id }, serverId),
+    },
+  ],
   ['buckets', { title: 'Key-value', list: bucketsPage, item: (account, bucket) => keysPage({ account, bucket }) }],
   [
     'objects',
@@ -102,7 +109,11 @@ async function refresh(): Promise<void> {
   refreshing = current;
   const startMs = performance.now();
   void findOtherConsoles();
+  const late = setTimeout(() => {
+    if (current === refreshing) showOutage('The server has not answered yet', shownMs);
+  }, LATE_ANSWER_MS);
   const problem = await current.refresh().then(() => undefined, messageOf);
+  clearTimeout(late);
   if (current !== refreshing) return;
   refreshing = undefined;
   if (problem === undefined) shownMs = Date.now();

@@ -37,6 +37,8 @@ export interface View<Row> {
   /** Servers that did not answer. */
   readonly silent: readonly string[];
   readonly clusterName?: string;
+  /** True if the server that shows the console can't tell whether its list of streams is up to date. */
+  readonly isListInDoubt: boolean;
   /** Whether the server that shows the console runs an MQTT broker. */
   readonly hasMqtt: boolean;
   /** The features that the configuration allows for users who log in. */
@@ -189,6 +191,8 @@ export interface ConsumerRow extends Ranked {
 export interface ConnectionRow extends Ranked {
   readonly node: string;
   readonly id: number;
+  /** Changes with each start of the server, which then uses the same `id` again. Servers of 0.11.0 don't send it. */
+  readonly serverId?: string;
   readonly account: string;
   readonly user: string;
   readonly name: string;

@@ -169,6 +169,8 @@ export interface FollowerLoad {
   readonly keepsUp: boolean;
   /** Number of entries that it lacks. */
   readonly lag: number;
+  /** True if it has confirmed no entry to this leader, so that `lag` counts the whole log. */
+  readonly isLagUnknown?: boolean;
   /** Set while it is sent a copy of the stream: how far that is, in words. */
   readonly copy?: string | undefined;
 }

@@ -242,11 +242,12 @@ function inspected(
 }
 
 function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {
-  return peers.map(({ node, keepsUp, lag, copy }) => ({
+  return peers.map(({ node, keepsUp, lag, matchIndex, copy }) => ({
     name: node,
     isOffline: !cluster.isUp(node),
     keepsUp,
     lag,
+    isLagUnknown: matchIndex === 0,
     ...(copy && { copy: describeCopy(copy) }),
   }));
 }

@@ -67,7 +67,8 @@ export function keysPage({ account, bucket }: BucketName): Page {
   let wanted = '';
   /** The bucket that this one mirrors. A mirror takes no writes. */
   let origin: string | undefined;
-  const mayPut = (): boolean => mayChange(account) && origin === undefined;
+  let hasLeader = false;
+  const mayPut = (): boolean => mayChange(account) && hasLeader && origin === undefined;
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
@@ -106,6 +107,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
       const present = mirrored && bucketOfStream(mirrored.name);
       if (present !== origin) list.reset();
       origin = present;
+      hasLeader = row?.leader !== undefined;
       const put = mayPut() && button('Put a key …', () => putKey(name), 'primary');
       update(buttons, put, element('a', { class: 'button', href: streamAddress(name) }, 'Stream'));
       await gate.refresh(() => list.follow(row));

@@ -17,12 +17,12 @@ import { listPage } from '../parts/list-page.ts';
 import { view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
 
-export function connectionKey({ node, id }: ConnectionRow): string {
-  return `${node} ${id}`;
+export function connectionKey({ node, serverId = '', id }: ConnectionRow): string {
+  return `${node} ${serverId} ${id}`;
 }
 
 export function connectionLink(row: ConnectionRow): HTMLElement {
-  return link(address('connections', row.node, row.id), titleOf(row));
+  return link(address('connections', row.node, row.id, row.serverId ?? ''), titleOf(row));
 }
 
 export function connectionsPage(): Page {
@@ -66,7 +66,9 @@ export function connectionsPage(): Page {
   });
 }
 
-export function connectionPage(name: Readonly<Record<'node' | 'id', string>>): Page {
+/** `linkedServerId`: that of the connection's row. Empty: the page shows the first connection that it finds. */
+export function connectionPage(name: Readonly<Record<'node' | 'id', string>>, linkedServerId: string): Page {
+  let serverId = linkedServerId;
   const rates = new Rates();
   const [head, facts] = [element('div'), element('dl', { class: 'tiles' })];
   const table = new Table<ConnectionDetails['busiest'][number]>({
@@ -83,13 +85,20 @@ export function connectionPage(name: Readonly<Record<'node' | 'id', string>>): P
     title: `Connection ${name.id}`,
     element: element('div', {}, head, content),
     async refresh() {
-      const [row] = (await view('connection', name)).rows;
+      const {
+        rows: [found],
+        silent,
+      } = await view('connection', name);
+      serverId ||= found?.serverId ?? '';
+      const hasRestarted = found !== undefined && (found.serverId ?? '') !== serverId;
+      const row = hasRestarted ? undefined : found;
+      const absence = silent.includes(name.node) ? 'does not answer' : 'reports no such connection';
       content.hidden = row === undefined;
       if (row === undefined) {
         update(
           head,
           heading(`Connection ${name.id}`, breadcrumbs()),
-          element('p', {}, `${name.node} reports no such connection.`),
+          element('p', {}, `${name.node} ${hasRestarted ? 'has restarted, which closed this connection' : absence}.`),
         );
         return;
       }

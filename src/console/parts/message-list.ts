@@ -29,6 +29,7 @@ export class MessageList {
   #hasOlderPages = false;
   /** The state of the stream that the list shows. Undefined: the list must be loaded. */
   #version: string | undefined;
+  #hasFailed = false;
   /** Counts the calls of `reset`, after which answers to earlier requests are stale. */
   #resets = 0;
 
@@ -54,9 +55,15 @@ export class MessageList {
   async follow(stream: StreamRow | undefined): Promise<void> {
     this.element.hidden = stream === undefined;
     if (stream === undefined) throw new Error('There is no such stream.');
-    const [version, resets] = [`${stream.lastSeq ?? 0} ${stream.messages ?? 0}`, this.#resets];
-    if (version === this.#version || this.#isHeld()) return;
-    const page = await this.#settings.load(undefined);
+    const { lastSeq = 0, messages = 0, leader } = stream;
+    const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined}`, this.#resets];
+    if ((version === this.#version && !this.#hasFailed) || this.#isHeld()) return;
+    const page = await this.#settings.load(undefined).catch((error: unknown) => {
+      this.#hasFailed = true;
+      this.#showStatus();
+      throw error;
+    });
+    this.#hasFailed = false;
     if (resets !== this.#resets || this.#isHeld()) return;
     const kept = this.#items;
     this.#items = new Map();
@@ -113,7 +120,8 @@ export class MessageList {
 
   readonly #showStatus = (): void => {
     const isHeld = this.#isHeld();
-    update(this.#status, `${isHeld ? 'Paused while you read' : 'Live'}, ${this.#order()}`);
+    const state = isHeld ? 'Paused while you read' : 'Live';
+    update(this.#status, this.#hasFailed ? 'Not up to date' : `${state}, ${this.#order()}`);
     update(this.#older, this.#unread === undefined ? 'Load older' : 'Load more');
     this.#resume.hidden = !isHeld;
     this.#older.hidden = this.#next === undefined;

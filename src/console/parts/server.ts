@@ -68,6 +68,7 @@ export async function view<Name extends ViewName>(
   const shown = (await response.json()) as View<ViewRows[Name]>;
   allowed = shown.may;
   update(byId('cluster-name'), shown.clusterName);
+  byId('doubt').hidden = !shown.isListInDoubt;
   showUser();
   return shown;
 }

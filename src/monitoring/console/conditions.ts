@@ -21,10 +21,14 @@ const NEARLY_FULL = 0.9;
 export function streamConditions({ leader, replica }: StreamLoad): Condition[] {
   if (leader === undefined) return [{ severity: 'bad', ...NO_LEADER }];
   const conditions: Condition[] = [];
-  for (const { name, isOffline, keepsUp, lag, copy } of replica?.followers ?? []) {
+  for (const { name, isOffline, keepsUp, lag, isLagUnknown, copy } of replica?.followers ?? []) {
     if (isOffline) conditions.push({ severity: 'warn', label: `${name} offline` });
     else if (copy !== undefined) conditions.push({ severity: 'warn', label: `${name} ${copy}` });
-    else if (!keepsUp) conditions.push({ severity: 'warn', label: `${name} behind by ${lag}` });
+    else if (!keepsUp)
+      conditions.push({
+        severity: 'warn',
+        label: isLagUnknown === true ? `${name} lag unknown` : `${name} behind by ${lag}`,
+      });
   }
   for (const { kind, name, api, error, isStopped } of replica?.origins ?? []) {
     const label = `${kind} ${name}${api && ` at ${api}`} ${isStopped === true ? 'stopped' : 'fails'}`;
@@ -96,7 +100,7 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number, stra
 const NO_LEADER = {
   label: 'no leader',
   advice:
-    'The stream has stopped: it stores and delivers nothing until a majority of its replicas is back. If their disks are lost, run "millrace server rescue" as /healthz describes.',
+    'The stream has stopped: it stores and delivers nothing until a majority of its replicas is back. Start their servers, and only if their disks are lost, run "millrace server rescue" as /healthz describes.',
 };
 export const CONSUMER_STOPPED: Condition = { severity: 'bad', ...NO_LEADER };
 const BUFFERED = {

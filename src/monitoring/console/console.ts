@@ -65,7 +65,11 @@ export class Console {
     const { sources } = this.#parts;
     const { clusterName } = sources.jetStream()?.meta ?? { clusterName: undefined };
     const hasMqtt = sources.options().mqtt !== undefined;
-    return json(200, { ...(await this.#gathering.view(view)), clusterName, hasMqtt, may: { messages, actions } });
+    const { jetStream, meta } = sources.readiness();
+    const isListInDoubt =
+      jetStream !== 'off' && (jetStream === 'down' || (meta !== 'current' && meta !== 'standalone'));
+    const ofServer = { clusterName, isListInDoubt, hasMqtt, may: { messages, actions } };
+    return json(200, { ...(await this.#gathering.view(view)), ...ofServer });
   }
 
   answerPeer(body: Buffer): Promise<Buffer> {

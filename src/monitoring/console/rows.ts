@@ -109,11 +109,13 @@ function replicaState(name: string, { leader, replica }: StreamLoad, down: Reado
   const follower = replica?.followers.find((candidate) => candidate.name === name);
   if (name === leader) return { name, state: 'leader', lag: 0 };
   if (follower === undefined) return { name, state: down.has(name) ? 'offline' : 'unknown', lag: 0 };
-  const state = follower.keepsUp ? 'current' : 'behind';
+  const isUnknown = follower.isLagUnknown === true && follower.copy === undefined;
+  const lagging = isUnknown ? 'unknown' : 'behind';
+  const state = follower.keepsUp ? 'current' : lagging;
   return {
     name,
     state: follower.isOffline ? 'offline' : state,
-    lag: follower.lag,
+    lag: isUnknown ? 0 : follower.lag,
     ...(follower.copy !== undefined && { copy: follower.copy }),
   };
 }

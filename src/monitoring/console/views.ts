@@ -155,7 +155,8 @@ export class Views {
     return this.#sources
       .closedConnections()
       .map(rowOf)
-      .filter((row) => row !== undefined);
+      .filter((row) => row !== undefined)
+      .map((row) => ({ ...row, serverId: this.#sources.identity.serverId }));
   }
 
   #subscribers(request: ViewRequest): Promise<Row[]> {
@@ -179,11 +180,11 @@ export class Views {
   async #eachConnection(rowOf: (connection: ConnectionFacts, node: string) => Row | undefined): Promise<Row[]> {
     const rows: Row[] = [];
     const slice = new SliceClock(this.#sources.runtime);
-    const node = this.#sources.identity.serverName;
+    const { serverName: node, serverId } = this.#sources.identity;
     for (const connection of this.#sources.connections()) {
       if (slice.isOver()) await slice.next();
       const row = rowOf(connection, node);
-      if (row !== undefined) rows.push(row);
+      if (row !== undefined) rows.push({ ...row, serverId });
     }
     return rows;
   }

@@ -25,7 +25,7 @@ const UNKNOWN_BACKLOG: readonly number[] = [NaN, NaN];
 export interface HistoryParts {
   readonly runtime: Pick<Runtime, 'after' | 'defer' | 'monotonicMs' | 'wallUs'>;
   readonly logger: Logger;
-  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica' | 'nodes'>;
+  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica' | 'nodes' | 'streams'>;
   readonly traffic: () => Pick<TrafficTotals, 'inClientMsgs' | 'outClientMsgs'>;
   /** False while the console is switched off. */
   readonly isWanted: () => boolean;
@@ -155,7 +155,20 @@ export class History {
       }
       yield;
     }
+    if (isComplete && (yield* this.#findUnreachable())) isComplete = false;
     this.#backlog = isComplete ? [unprocessed, outstanding] : UNKNOWN_BACKLOG;
+  }
+
+  /** Returns whether a stream has all its replicas on servers that are down. No other server knows its consumers. */
+  *#findUnreachable(): Generator<void, boolean> {
+    const { loads } = this.#parts;
+    const down = new Set(loads.nodes().flatMap(({ name, isUp }) => (isUp ? [] : [name])));
+    if (down.size === 0) return false;
+    for (const { members } of loads.streams()) {
+      if (members.every((member) => down.has(member))) return true;
+      yield;
+    }
+    return false;
   }
 
   #offer(table: SeriesTable, charted: Charted, sample: ActiveSample): void {

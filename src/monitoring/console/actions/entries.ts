@@ -46,13 +46,13 @@ export async function readKeys(session: UserSession, input: ActionInput): Promis
   });
 }
 
-/** A mirror has the subjects of its origin, unless a transform gives it its own. */
+/** A mirror has the subjects of its origin, unless a transform gives it its own. Without a leader this read fails,
+ * whereas one replica would answer a request for the subjects, perhaps with none. */
 async function bucketInSubjects(session: UserSession, input: ActionInput): Promise<string> {
   const bucket = name(input, 'bucket');
-  if (text(input, 'origin') === '') return bucket;
   const stored = new StoredMessages(session, streamOfBucket(bucket));
   const own = await stored.get({ last_by_subj: subjectOfKey({ bucket, key: '>' }) });
-  return own === undefined ? name(input, 'origin') : bucket;
+  return own === undefined && text(input, 'origin') !== '' ? name(input, 'origin') : bucket;
 }
 
 export function readObjects(session: UserSession, input: ActionInput): Promise<EntryPage> {

@@ -1,0 +1,107 @@
+/** The web console in a browser, while servers die, freeze and restart. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { connect, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
+import type { Page } from 'playwright-core';
+import { needsChromium } from '../harness/browser.ts';
+import { PATIENT } from '../harness/patience.ts';
+import { startServers, type Servers } from '../harness/server-process.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { CONFIG, follow, logIn, sees, withPage, WORKER } from './console-stage.ts';
+
+interface Drill {
+  readonly page: Page;
+  readonly servers: Servers;
+  readonly client: NatsConnection;
+  readonly js: JetStreamClient;
+  readonly jsm: JetStreamManager;
+  readonly visit: (path: string) => Promise<unknown>;
+}
+
+const LOGIN = { user: 'ops', pass: 'secret' };
+
+/** Defines a test with servers of its own, whose first one serves the page and the client. */
+function drill(title: string, nodes: number, body: (drill: Drill) => Promise<void>): void {
+  test(title, { skip: needsChromium }, () =>
+    withPage(async ({ page }) => {
+      const servers = await startServers({ nodes, config: CONFIG });
+      const client = await connect({ servers: servers.first.url, ...LOGIN, name: 'former', reconnect: false });
+      try {
+        const visit = (path: string) => page.goto(`http://127.0.0.1:${servers.first.monitorPort}/console#/${path}`);
+        await visit('connections');
+        await logIn(page, 'ops');
+        const [js, jsm] = [client.jetstream(PATIENT), await client.jetstreamManager(PATIENT)];
+        await body({ page, servers, client, js, jsm, visit });
+      } finally {
+        await client.close();
+        await servers.stop('SIGKILL');
+      }
+    }),
+  );
+}
+
+/** Resolves with the name of the new leader, which is not the server of the page. */
+function leadElsewhere({ client, jsm }: Drill, stream: string): Promise<string> {
+  const isThere = async (): Promise<string | undefined> => {
+    const { leader, replicas = [] } = (await jsm.streams.info(stream)).cluster ?? {};
+    if (leader !== 'n1') return replicas.every(({ current }) => current) ? leader : undefined;
+    await client.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`, '', PATIENT);
+    return undefined;
+  };
+  return waitFor(`another leader of ${stream}`, isThere, 60_000);
+}
+
+drill('what only dead servers know is shown as unknown', 3, async (d) => {
+  const { page, servers, js, jsm, visit } = d;
+  await (await js.views.kv('stock', { replicas: 3 })).put('apples', '3');
+  await jsm.streams.add({ name: 'KV_copy', mirror: { name: 'KV_stock' }, num_replicas: 3 });
+  const victim = await leadElsewhere(d, 'KV_stock');
+  let lone = '';
+  for (let i = 0; lone === ''; i++) {
+    if ((await jsm.streams.add({ name: `LONE${i}` })).cluster?.leader === victim) lone = `LONE${i}`;
+  }
+  await jsm.consumers.add(lone, WORKER);
+  await js.publish(lone);
+  await visit('cluster');
+  const backlog = page.getByRole('figure', { name: 'Backlog of all consumers' });
+  await sees(backlog, 'Unprocessed 1');
+
+  await servers.byName(victim).kill('SIGKILL');
+  const stock = page.getByRole('row', { name: new RegExp(`KV_stock.*${victim} offline`) });
+  await stock.waitFor();
+  assert.doesNotMatch(await stock.innerText(), /lacks/);
+  await sees(backlog, 'Unprocessed –');
+  await page.locator('#doubt').waitFor({ state: 'hidden' });
+
+  await Promise.all(servers.nodes.slice(1).map((node) => node.kill('SIGKILL')));
+  await page.getByRole('row', { name: /KV_copy.*no leader/ }).waitFor();
+  await visit('buckets/$G/copy');
+  await sees(page, 'Not up to date');
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /0 keys|No keys|Put a key/);
+
+  await servers.first.kill('SIGKILL');
+  servers.first.start();
+  await waitFor('the page', () => page.reload().catch(() => undefined), 60_000);
+  await page.getByText('Streams may be missing from its lists').waitFor();
+});
+
+drill("a frozen server turns grey, and a connection's page never shows another client", 1, async (d) => {
+  const { page, servers, client } = d;
+  const { first: server } = servers;
+  const id = client.info!.client_id;
+  await follow(page, 'former');
+  await page.getByRole('heading', { name: 'former' }).waitFor();
+  process.kill(server.pid!, 'SIGSTOP');
+  await sees(page, /has not answered yet\. The figures below are from/);
+  await server.kill('SIGKILL');
+  server.start();
+  await server.ready();
+  const later: NatsConnection[] = [];
+  try {
+    while ((later.at(-1)?.info?.client_id ?? 0) < id)
+      later.push(await connect({ servers: server.url, ...LOGIN, name: 'later' }));
+    await sees(page, 'n1 has restarted, which closed this connection');
+  } finally {
+    await Promise.all(later.map((each) => each.close()));
+  }
+});
