@@ -154,6 +154,7 @@ export interface StrandedJobs {
   readonly exhausted: ReadonlyMap<string, number>;
   /** Jobs that match no consumer's filter, or that their consumer has skipped. */
   readonly unmatched: number;
+  readonly consumerCount: number;
 }
 
 export interface InspectedConsumer extends ConsumerInspection {

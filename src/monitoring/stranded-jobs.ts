@@ -28,7 +28,7 @@ export function strandedJobs({ instance, consumers }: LocalStream): StrandedJobs
   // a while, or if some job is known to have no consumer.
   const quietFromUs = instance.runtime.wallUs() - SLOW_AFTER_S * 1e6;
   const isQuiet = infos.every(({ ackFloor, createdUs }) => (ackFloor.lastActiveUs ?? createdUs) < quietFromUs);
-  return { exhausted, unmatched: rest > 0 && (isQuiet || hasUnmatchedEnd(instance, infos)) ? rest : 0 };
+  return { exhausted, consumerCount, unmatched: rest > 0 && (isQuiet || hasUnmatchedEnd(instance, infos)) ? rest : 0 };
 }
 
 /** Whether the oldest or the newest job matches no consumer's filter. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import type { Page } from 'playwright-core';
-import { answer, button, item, openDialog, scene, sees, WORKER } from './console-stage.ts';
+import { answer, button, item, openDialog, scene, sees, takeJob, WORKER } from './console-stage.ts';
 
 const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
 
@@ -68,4 +68,21 @@ scene("a new value overwrites a client's newer one only after a warning", async 
   await insist(page, 'Put');
   await sees(page, 'theme has revision 4');
   await button(page, 'Put a key …').waitFor();
+});
+
+scene('a mistyped filter, and a key behind a delayed job, are not green', async ({ page, client, js, jsm, visit }) => {
+  await jsm.streams.add({ name: 'MISSED', subjects: ['missed.>'], retention: RetentionPolicy.Workqueue });
+  await jsm.consumers.add('MISSED', { ...WORKER, filter_subject: 'missed.mail' });
+  await jsm.streams.add({ name: 'LATER' });
+  await jsm.consumers.add('LATER', { ...WORKER, metadata: { 'millrace.order_by': 'subject' } });
+  for (const subject of ['missed.mail', 'missed.mail', 'LATER', 'LATER']) await js.publish(subject);
+  await takeJob(client, 'MISSED', '+ACK');
+  await jsm.consumers.update('MISSED', 'w', { filter_subject: 'missed.mial' });
+  await takeJob(client, 'LATER', '-NAK {"delay":600000000000}');
+  const worker = client.subscribe('_INBOX.later');
+  client.publish('$JS.API.CONSUMER.MSG.NEXT.LATER.w', '', { reply: worker.getSubject() });
+  await visit('consumers');
+  await page.getByRole('row', { name: /MISSED.*1 job without a consumer/ }).waitFor();
+  await page.getByRole('row', { name: /LATER.*keys blocked/ }).waitFor();
+  worker.unsubscribe();
 });

@@ -71,7 +71,8 @@ export function secondsWithoutProgress(load: ConsumerLoad, nowUs: number): numbe
 }
 
 /** Returns the condition that best explains the consumer's state. */
-export function consumerCondition(load: ConsumerLoad, stuckSeconds: number, stranded?: StrandedJobs): Condition {
+export function consumerCondition(load: ConsumerLoad, nowUs: number, stranded?: StrandedJobs): Condition {
+  const stuckSeconds = secondsWithoutProgress(load, nowUs);
   const { pending, ackPending, jobs } = load;
   const isSlow = stuckSeconds >= SLOW_AFTER_S;
   const isStuck = stuckSeconds >= STUCK_AFTER_S;
@@ -86,14 +87,16 @@ export function consumerCondition(load: ConsumerLoad, stuckSeconds: number, stra
   if (load.redelivered > 0 && (jobs?.timedOutInBuffer ?? 0) > 0) return { severity, ...BUFFERED };
   if (load.isAtAckLimit && pending > 0) return { severity: isSlow ? 'bad' : 'warn', ...ACK_LIMIT };
   if (!hasWorker && pending + ackPending > 0 && (isSlow || load.deliveries === 0)) return { severity, ...NO_WORKER };
-  if ((jobs?.order?.blockedKeys ?? 0) > 0 && (isRetrying(load) || isSlow)) return { severity, ...KEYS_BLOCKED };
+  const isHeldUp = isRetrying(load) || isSlow || (jobs?.delayed ?? 0) > 0;
+  if ((jobs?.order?.blockedKeys ?? 0) > 0 && isHeldUp) return { severity, ...KEYS_BLOCKED };
   if (isRetrying(load)) return { severity, ...REDELIVERING };
   if (isStuck && ackPending > 0) return { severity, ...NO_ACKS };
   const exhausted = stranded?.exhausted.get(load.name) ?? 0;
   if (exhausted > 0) return outOfAttempts(exhausted);
-  // A consumer that has never had a job may be the one whose filter is mistyped.
-  const unmatched = stranded?.unmatched ?? 0;
-  if (unmatched > 0 && pending + load.deliveries === 0) return withoutConsumer(unmatched);
+  // The filter that is mistyped is that of the only consumer, or perhaps that of one which gets no jobs.
+  const { unmatched = 0, consumerCount = 0 } = stranded ?? {};
+  const isIdle = load.deliveries === 0 || nowUs - load.deliveredUs >= STUCK_AFTER_S * 1e6;
+  if (unmatched > 0 && pending === 0 && (consumerCount === 1 || isIdle)) return withoutConsumer(unmatched);
   return { severity: 'good', label: pending + ackPending > 0 ? 'working' : 'up to date' };
 }
 

@@ -131,7 +131,7 @@ export function consumerRow(
 ): Row {
   const stuckSeconds = secondsWithoutProgress(load, nowUs);
   const condition =
-    leader === undefined ? CONSUMER_STOPPED : withWorkCondition(consumerCondition(load, stuckSeconds, stranded), load);
+    leader === undefined ? CONSUMER_STOPPED : withWorkCondition(consumerCondition(load, nowUs, stranded), load);
   const rank = RANKS[condition.severity] + rate;
   const identity = { created: formatRfc3339(createdUs), consumerCreated: formatRfc3339(load.createdUs) };
   return {
