@@ -67,11 +67,11 @@ export interface Answers {
     readonly next?: number;
     readonly upTo?: number;
   };
-  /** `seq` is missing if the stream sends no acknowledgements. */
-  readonly publish: { readonly seq?: number; readonly isDuplicate?: boolean };
+  /** `seq` is missing if the stream sends no acknowledgements. `interest`: only with that retention. */
+  readonly publish: { readonly seq?: number; readonly isDuplicate?: boolean; readonly interest?: 'none' | 'possible' };
   readonly putKey: { readonly seq: number };
-  readonly saveStream: { readonly isWindowShortened?: boolean };
-  readonly saveConsumer: object;
+  readonly saveStream: Saved;
+  readonly saveConsumer: Saved;
   readonly deleteStream: object;
   readonly deleteConsumer: object;
   readonly retryJob: { readonly isPaused: boolean; readonly hasWorker: boolean };
@@ -85,6 +85,13 @@ export interface Answers {
   readonly mqttSessions: MqttSessionPage;
   readonly mqttSession: MqttSessionInfo;
   readonly deleteMqttSession: object;
+}
+
+export interface Saved {
+  /** False if the stream or consumer had this configuration already. */
+  readonly isChanged: boolean;
+  /** How the result differs from what the user asked for, as a sentence that begins in lower case. */
+  readonly remark?: string | undefined;
 }
 
 export type Severity = 'good' | 'warn' | 'bad';
@@ -252,6 +259,7 @@ export interface ConsumerInfoJson {
   readonly created: string;
   readonly config: Config & {
     readonly ack_policy?: string;
+    readonly ack_wait?: number;
     readonly max_deliver?: number;
     readonly deliver_subject?: string;
     readonly metadata?: Readonly<Record<string, string>>;

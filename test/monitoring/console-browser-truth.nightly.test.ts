@@ -86,3 +86,30 @@ scene('a mistyped filter, and a key behind a delayed job, are not green', async 
   await page.getByRole('row', { name: /LATER.*keys blocked/ }).waitFor();
   worker.unsubscribe();
 });
+
+scene('a notice says if nothing was created, changed or kept', async ({ page, jsm, visit }) => {
+  await jsm.streams.add({ name: 'TWICE' });
+  await jsm.consumers.add('TWICE', { durable_name: 'plain', ack_policy: WORKER.ack_policy });
+  await jsm.consumers.add('TWICE', { ...WORKER, backoff: [60e9], max_deliver: 3 });
+  await jsm.streams.add({ name: 'UNHEARD', retention: RetentionPolicy.Interest });
+  await visit('streams');
+  await openDialog(page, page, 'New stream …');
+  await answer(page, 'Create', { Name: 'TWICE' });
+  await sees(page, 'TWICE exists already');
+  await visit('streams/$G/TWICE');
+  await openDialog(page, page, 'New consumer …');
+  await answer(page, 'Create', { Name: 'plain' });
+  await sees(page, 'plain exists already');
+  await openDialog(page, page, 'Edit …');
+  await answer(page, 'Save');
+  await sees(page, 'TWICE stays as it was');
+  await visit('consumers/$G/TWICE/w');
+  await button(page, 'Reset …').waitFor();
+  await openDialog(page, page, 'Edit …');
+  await answer(page, 'Save', { 'Ack wait': '5m' });
+  await sees(page, 'w stays as it was: the ack wait is 1m and not 5m');
+  await visit('streams/$G/UNHEARD');
+  await openDialog(page, page, 'Publish …');
+  await answer(page, 'Publish', { Subject: 'UNHEARD' });
+  await sees(page, 'Not kept');
+});

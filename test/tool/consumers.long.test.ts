@@ -50,6 +50,16 @@ describe('consumers', () => {
     await millrace.output(['consumer', 'rm', stream, consumer, '--force']);
   });
 
+  test('add and edit say if backoff overrides the ack wait', async () => {
+    const added = await millrace.run(['consumer', 'add', stream, consumer, '--backoff', '1m,2m', '--ack-wait', '9s']);
+    assert.match(added.stderr, /the ack wait is 1m and not 9s, because backoff/);
+    const { stdout, stderr } = await millrace.run(['consumer', 'edit', stream, consumer, '--ack-wait', '5m']);
+    assert.match(stdout, /^Nothing changes/);
+    assert.match(stderr, /the ack wait is 1m and not 5m/);
+    assert.doesNotMatch((await millrace.run(['consumer', 'edit', stream, consumer, '--backoff', '3m'])).stderr, /wait/);
+    await millrace.output(['consumer', 'rm', stream, consumer, '--force']);
+  });
+
   test('a consumer without a name is ephemeral and gets a random name', async () => {
     const created = (await millrace.json(['consumer', 'add', stream])) as Document & { readonly config: Document };
     assert.equal(created.config['durable_name'], undefined);

@@ -1,5 +1,5 @@
 /** Tells what an edit does that its author may not expect. The command line and the console both warn with it. */
-import { formatAge, formatBytes, formatCount, formatCountOf } from '../text/quantity-text.ts';
+import { formatAge, formatBytes, formatCount, formatCountOf, formatDuration } from '../text/quantity-text.ts';
 import { NS_PER_MS } from '../time/units.ts';
 
 const LIMITS = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;
@@ -72,4 +72,17 @@ function removalText({ name, value }: LoweredLimit, state: StreamContent, nowMs:
       if (messages - (subjects - 1) <= value) return undefined;
       return `${name} will remove the oldest messages of any subject that has more than ${formatCount(value)}.`;
   }
+}
+
+interface AckWaits {
+  readonly ack_wait?: number;
+  readonly backoff?: readonly number[];
+}
+
+/** Returns a sentence if `after` has a new ack wait that the server replaces with the first value of `backoff`. */
+export function overriddenAckWait(before: AckWaits, { ack_wait: asked = 0, backoff }: AckWaits): string | undefined {
+  const first = backoff?.[0];
+  if (first === undefined || [0, first, before.ack_wait].includes(asked)) return undefined;
+  const [wanted, kept] = [asked, first].map((wait) => formatDuration(wait / NS_PER_MS));
+  return `the ack wait is ${kept} and not ${wanted}, because backoff overrides it. Change or remove backoff instead.`;
 }

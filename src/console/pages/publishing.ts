@@ -16,9 +16,12 @@ export function publish(name: StreamName): Promise<void> {
     isWide: true,
     submit: async () => {
       const message = { subject: subject.value.trim(), headers: headers.value, data: payload.base64() };
-      const { seq, isDuplicate } = await request('publish', { ...name, ...message });
+      const { seq, isDuplicate, interest } = await request('publish', { ...name, ...message });
       if (seq === undefined) return 'Published. The stream sends no acknowledgements.';
-      return isDuplicate === true ? `Not stored: message ${seq} has the same Nats-Msg-Id` : `Stored as message ${seq}`;
+      if (isDuplicate === true) return `Not stored: message ${seq} has the same Nats-Msg-Id`;
+      if (interest === 'none') return 'Not kept: the stream has interest retention, and no consumer';
+      if (interest === 'possible') return `Accepted as message ${seq}. It is kept only while a consumer needs it`;
+      return `Stored as message ${seq}`;
     },
   });
 }

@@ -2,7 +2,7 @@
 import type { Config, StreamInfo, StreamRow, SubjectsPage } from '../shapes.ts';
 import { messagesAddress, type StreamName } from '../parts/addresses.ts';
 import { Charts } from '../parts/charts.ts';
-import { configItems, editConfig } from '../parts/configuration.ts';
+import { configItems, editConfig, savedText } from '../parts/configuration.ts';
 import {
   adviceBoxes,
   button,
@@ -155,12 +155,12 @@ function editStream(name: StreamName, config: Config): Promise<void> {
     needs: { account: name.account, operation: `STREAM.UPDATE.${name.stream}` },
     settings: STREAM_SETTINGS,
     save: async (edited, consent) => {
-      const { isWindowShortened } = await request('saveStream', {
+      const saved = await request('saveStream', {
         ...name,
         consent,
         edits: editsBetween(config, edited),
       });
-      return `${name.stream} is changed${isWindowShortened === true ? ', and its duplicate window is shortened to the maximum age' : ''}`;
+      return savedText(name.stream, saved, 'changed');
     },
   });
 }
@@ -174,8 +174,8 @@ function createConsumer(name: StreamName): Promise<void> {
     settings: CONSUMER_SETTINGS,
     save: async (config) => {
       const consumer = String(config['durable_name']);
-      await request('saveConsumer', { ...name, consumer, config, isNew: true });
-      return `${consumer} is created`;
+      const saved = await request('saveConsumer', { ...name, consumer, config, isNew: true });
+      return savedText(consumer, saved, 'created');
     },
   });
 }

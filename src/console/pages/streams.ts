@@ -1,7 +1,7 @@
 /** The console's list of streams, and the columns that other lists of streams share with it. */
 import type { StreamRow } from '../shapes.ts';
 import { streamAddress, type StreamName } from '../parts/addresses.ts';
-import { editConfig } from '../parts/configuration.ts';
+import { editConfig, savedText } from '../parts/configuration.ts';
 import { button, conditionChips, link, type Page } from '../parts/elements.ts';
 import { bytes, count, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
@@ -72,8 +72,8 @@ async function createStream(): Promise<void> {
     settings: STREAM_SETTINGS,
     save: async (config) => {
       const stream = String(config['name']);
-      await request('saveStream', { account, stream, config, isNew: true });
-      return `${stream} is created`;
+      const saved = await request('saveStream', { account, stream, config, isNew: true });
+      return savedText(stream, saved, 'created');
     },
   });
 }

@@ -1,5 +1,5 @@
 /** Shows the configuration of a stream or consumer as a list, and edits it in a dialog. */
-import type { Config } from '../shapes.ts';
+import type { Config, Saved } from '../shapes.ts';
 import { element, factItems, input, labelled, messageOf, type ShownFact } from './elements.ts';
 import { askAndAct, type Needs } from './server.ts';
 import { formatDuration, readSetting, writeSetting, type Setting } from './settings.ts';
@@ -27,6 +27,12 @@ function written(name: string, value: unknown): string | undefined {
   if (typeof value === 'number' && DURATIONS.has(name)) return formatDuration(value);
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   return text === '{}' ? undefined : text;
+}
+
+/** Returns the notice for a stream or consumer that was saved. */
+export function savedText(name: string, { isChanged, remark }: Saved, done: 'created' | 'changed'): string {
+  const unchanged = done === 'created' ? 'exists already, with this configuration' : 'stays as it was';
+  return `${name} ${isChanged ? `is ${done}` : unchanged}${remark === undefined ? '' : `: ${remark}`}`;
 }
 
 export interface Editing {

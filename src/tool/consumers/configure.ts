@@ -1,5 +1,6 @@
 /** The commands that create, change and delete consumers. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
+import { overriddenAckWait } from '../../base/config/edit-effects.ts';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient } from '../connection/index.ts';
@@ -68,7 +69,13 @@ async function create(
   const info = await (await context.api()).request<ConsumerInfo>(call, body);
   checkSwitchedOff(info.name, info.config.metadata, jobSettings(input));
   await context.output.document(info, () => `Created.\n\n${consumerText(info, context.output)}`);
+  if (input.ackWait !== undefined) warnAboutAckWait(context, {}, config);
   await warnAboutJobs(context, info);
+}
+
+function warnAboutAckWait(context: Context, before: ConsumerDocument, after: ConsumerDocument): void {
+  const warning = overriddenAckWait(before, after);
+  if (warning !== undefined) context.note(`Warning: ${warning}`);
 }
 
 export const COPY = command({
@@ -104,8 +111,10 @@ export const EDIT = command({
     const api = await context.api();
     const { config: before } = await consumerInfo(api, stream, consumer);
     const config = await changedConfig(before, input, before.metadata);
-    const changes = differences(before, config);
+    const firstBackoff = config.backoff?.[0];
+    const changes = differences(before, firstBackoff === undefined ? config : { ...config, ack_wait: firstBackoff });
     await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
+    warnAboutAckWait(context, before, config);
     if (input.dryRun) {
       if (context.output.json) await context.output.document(config, String);
       return;

@@ -17,10 +17,14 @@ const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 export async function publish(session: UserSession, input: ActionInput): Promise<Answers['publish']> {
   const stream = name(input, 'stream');
   const message = messageOf(text(input, 'subject'), input);
-  const { config } = await streamWithSubject(session, { stream, subject: message.subject });
-  if (config.no_ack !== true) return session.store(message);
-  session.publish(message);
-  return {};
+  const { config, state } = await streamWithSubject(session, { stream, subject: message.subject });
+  if (config.no_ack === true) {
+    session.publish(message);
+    return {};
+  }
+  const stored = await session.store(message);
+  if (config.retention !== 'interest') return stored;
+  return { ...stored, interest: state.consumer_count === 0 ? 'none' : 'possible' };
 }
 
 /** With `revision`, a key that has changed since is overwritten only with the user's consent. */

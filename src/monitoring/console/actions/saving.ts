@@ -3,25 +3,34 @@
  * applied to the present one, and not to the one that the dialog began with.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { removalsBy, type Effect } from '../../../base/config/edit-effects.ts';
+import { overriddenAckWait, removalsBy, type Effect } from '../../../base/config/edit-effects.ts';
 import { isSubjectSubset, isValidSubject } from '../../../base/matching/subjects.ts';
 import { isObject } from '../../../base/text/json-fields.ts';
-import type { Answers, Config, ConfigEdit, ConsumerInfoJson, StreamInfo } from '../../../console/shapes.ts';
+import type { Config, ConfigEdit, ConsumerInfoJson, Saved, StreamInfo } from '../../../console/shapes.ts';
 import { BadRequest, object, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Gathering } from '../gathering.ts';
 import type { UserSession } from '../user-session.ts';
 import { checkConsent } from './consent.ts';
 import { name, type ActionInput } from './input.ts';
-import { presentStream } from './shown.ts';
+import { presentRow, presentStream } from './shown.ts';
 
 interface SavingContext {
   readonly gathering: Gathering;
 }
 
-export async function saveStream(session: UserSession, input: ActionInput): Promise<Answers['saveStream']> {
+export async function saveStream(
+  session: UserSession,
+  input: ActionInput,
+  { gathering }: SavingContext,
+): Promise<Saved> {
   const stream = name(input, 'stream');
-  if (input['isNew'] === true) return session.ask(`STREAM.CREATE.${stream}`, object(input, 'config'));
+  if (input['isNew'] === true) {
+    // The API gives the same answer for a stream that exists with this configuration.
+    const existing = await presentRow('streams', session, input, gathering);
+    await session.ask(`STREAM.CREATE.${stream}`, object(input, 'config'));
+    return { isChanged: existing === undefined };
+  }
   const edits = editsIn(input);
   const { config: before, state } = await session.ask<StreamInfo>(`STREAM.INFO.${stream}`);
   const config = withEdits(before, edits);
@@ -32,8 +41,12 @@ export async function saveStream(session: UserSession, input: ActionInput): Prom
     maxAge > 0 &&
     Number(config['duplicate_window']) > maxAge &&
     edits.every(({ field }) => field !== 'duplicate_window');
-  await session.ask(`STREAM.UPDATE.${stream}`, isWindowShortened ? { ...config, duplicate_window: maxAge } : config);
-  return { isWindowShortened };
+  const wanted = isWindowShortened ? { ...config, duplicate_window: maxAge } : config;
+  const saved = await session.ask<StreamInfo>(`STREAM.UPDATE.${stream}`, wanted);
+  return {
+    isChanged: !isDeepStrictEqual(saved.config, before),
+    remark: isWindowShortened ? 'its duplicate window is shortened to the maximum age.' : undefined,
+  };
 }
 
 function otherLosses({ name: stream, subjects = [], sealed }: StreamInfo['config'], after: Config): Effect[] {
@@ -55,7 +68,7 @@ export async function saveConsumer(
   session: UserSession,
   input: ActionInput,
   { gathering }: SavingContext,
-): Promise<object> {
+): Promise<Saved> {
   const [stream, consumer, isNew] = [name(input, 'stream'), name(input, 'consumer'), input['isNew'] === true];
   const before = isNew ? undefined : await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`);
   const config = before === undefined ? object(input, 'config') : withEdits(before.config, editsIn(input));
@@ -67,7 +80,13 @@ export async function saveConsumer(
   // Client libraries put a single filter into the subject, and permissions may rely on that.
   const filter = text(config, 'filter_subject');
   const operation = `CONSUMER.CREATE.${stream}.${consumer}${isValidSubject(filter) ? `.${filter}` : ''}`;
-  return session.ask(operation, { stream_name: stream, config, action: isNew ? 'create' : 'update' });
+  const existing = isNew ? await presentRow('consumer', session, input, gathering) : undefined;
+  const body = { stream_name: stream, config, action: isNew ? 'create' : 'update' };
+  const saved = await session.ask<ConsumerInfoJson>(operation, body);
+  return {
+    isChanged: before === undefined ? existing === undefined : !isDeepStrictEqual(saved.config, before.config),
+    remark: overriddenAckWait(before?.config ?? {}, config),
+  };
 }
 
 function narrowsFilter(before: Config, after: Config): boolean {
