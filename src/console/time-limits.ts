@@ -14,5 +14,7 @@ export const SERVERS_REFRESH_MS = MINUTE_MS;
 export const LATE_ANSWER_MS = 2 * REFRESH_MS;
 /** Time limit for the server's answer with a view. */
 export const VIEW_TIMEOUT_MS = 30_000;
+/** Time limit for the answer to a change, which may take several calls of the API. */
+export const CHANGE_TIMEOUT_MS = MINUTE_MS;
 /** The browser needs a moment to read the address of a download. */
 export const DOWNLOAD_KEPT_MS = MINUTE_MS;

@@ -1,7 +1,7 @@
 /** The web console in a browser: its warnings, notices, states, buttons and lists agree with the server. */
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
-import type { Page } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { answer, button, item, openDialog, scene, sees, takeJob, WORKER } from './console-stage.ts';
 
 const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
@@ -112,4 +112,23 @@ scene('a notice says if nothing was created, changed or kept', async ({ page, js
   await openDialog(page, page, 'Publish …');
   await answer(page, 'Publish', { Subject: 'UNHEARD' });
   await sees(page, 'Not kept');
+});
+
+scene('a lost answer is no failure, and the second click stores nothing more', async ({ page, jsm, visit }) => {
+  await jsm.streams.add({ name: 'ONCE' });
+  await visit('streams/$G/ONCE');
+  const loseAnswer = async (route: Route): Promise<void> => {
+    await route.fetch();
+    await route.abort();
+  };
+  await page.route('**/do/publish', loseAnswer, { times: 1 });
+  await openDialog(page, page, 'Publish …');
+  await answer(page, 'Publish', { Subject: 'ONCE', Payload: 'pay' });
+  await warns(page, 'may or may not have been done');
+  assert.equal((await jsm.streams.info('ONCE')).state.messages, 1);
+  await answer(page, 'Publish');
+  await sees(page, 'Stored as message 1');
+  await openDialog(page, page, 'Publish …');
+  await answer(page, 'Publish', { Subject: 'ONCE', Payload: 'pay' });
+  await sees(page, 'Stored as message 2');
 });

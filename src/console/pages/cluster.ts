@@ -16,7 +16,7 @@ import {
   type Page,
 } from '../parts/elements.ts';
 import { bytes, count, countOf, duration, exact, Rates } from '../parts/format.ts';
-import { act, mayChangeCluster, request, view } from '../parts/server.ts';
+import { act, change, mayChangeCluster, view } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 import { ConsumerTable } from './consumers.ts';
 import { streamColumns, streamKey } from './streams.ts';
@@ -115,7 +115,7 @@ function troubleChip<Row>(
 
 function moveMetaLeader(): Promise<void> {
   return act(async () => {
-    await request('stepDownMeta', {});
+    await change('stepDownMeta', {});
     return 'Another server is about to lead the meta group';
   });
 }

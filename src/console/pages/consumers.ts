@@ -5,7 +5,7 @@ import { button, conditionChips, input, labelled, link, type Child, type Page } 
 import { count, exact, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
-import { act, askAndAct, mayChange, request } from '../parts/server.ts';
+import { act, askAndAct, change, mayChange } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 
 const MAX_PAUSE_MINUTES = 7 * 24 * 60;
@@ -92,7 +92,7 @@ function pause(name: ConsumerName): Promise<void> {
     needs: { account: name.account, operation: `CONSUMER.PAUSE.${name.stream}.${name.consumer}` },
     confirm: 'Pause',
     submit: async () => {
-      await request('pauseConsumer', { ...name, minutes: minutes.valueAsNumber });
+      await change('pauseConsumer', { ...name, minutes: minutes.valueAsNumber });
       return `${name.consumer} is paused`;
     },
   });
@@ -100,7 +100,7 @@ function pause(name: ConsumerName): Promise<void> {
 
 function resume(name: ConsumerName): Promise<void> {
   return act(async () => {
-    await request('pauseConsumer', { ...name, minutes: 0 });
+    await change('pauseConsumer', { ...name, minutes: 0 });
     return `${name.consumer} is no longer paused`;
   });
 }

@@ -8,7 +8,7 @@ import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
 import { fromBase64, headerLines } from '../parts/payload.ts';
-import { askAndAct, mayChange, request } from '../parts/server.ts';
+import { askAndAct, change, mayChange, request } from '../parts/server.ts';
 import type { ConsumerPart } from './consumer-parts.ts';
 import { findStream } from './streams.ts';
 
@@ -106,10 +106,14 @@ class Holder {
         let [total, left] = [0, 0];
         let firstProblem: string | undefined;
         for (let rest: object | undefined = range; rest !== undefined;) {
-          const { redriven, skipped, problem, next, upTo }: Answers['redrive'] = await request('redrive', {
-            ...this.#names(),
-            ...rest,
-          });
+          const { redriven, skipped, problem, next, upTo }: Answers['redrive'] = await change(
+            'redrive',
+            {
+              ...this.#names(),
+              ...rest,
+            },
+            'Press the button again to send the rest.',
+          );
           total += redriven;
           left += skipped;
           firstProblem ??= problem;

@@ -2,7 +2,7 @@
 import type { ConsumerDetails, OutstandingMessage, Termination } from '../shapes.ts';
 import type { ConsumerName } from '../parts/addresses.ts';
 import { button, element, input, labelled, type Child } from '../parts/elements.ts';
-import { askAndAct, mayChange, request } from '../parts/server.ts';
+import { askAndAct, change, mayChange } from '../parts/server.ts';
 
 type Job = ConsumerName & Pick<OutstandingMessage, 'seq' | 'deliveries'>;
 
@@ -33,7 +33,7 @@ function retry(job: Job): Promise<void> {
     needs: { account: job.account },
     confirm: 'Retry',
     submit: async () => {
-      const { isPaused, hasWorker } = await request('retryJob', job);
+      const { isPaused, hasWorker } = await change('retryJob', job);
       if (isPaused) return `Message ${job.seq} is due, but the consumer is paused`;
       return `Message ${job.seq} is due, ${hasWorker ? 'and a worker asks for messages' : 'but no worker asks for messages now'}`;
     },
@@ -50,7 +50,7 @@ function terminate(job: Job, termination: Termination): Promise<void> {
     confirm: 'Terminate',
     isDangerous: true,
     submit: async () => {
-      await request('terminateJob', { ...job, termination, reason: reason.value });
+      await change('terminateJob', { ...job, termination, reason: reason.value });
       return `Message ${job.seq} is terminated`;
     },
   });

@@ -5,7 +5,7 @@ import { button, element, heading, input, labelled, link, searchForm, update, ty
 import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
-import { askAndAct, CHANGED, mayChange, request } from '../parts/server.ts';
+import { askAndAct, change, CHANGED, mayChange, request } from '../parts/server.ts';
 import { publish } from './publishing.ts';
 import { findStream } from './streams.ts';
 
@@ -64,7 +64,7 @@ function deleteMessage(name: StreamName, { seq, subject, time }: ShownMessage, l
     confirm: 'Delete',
     isDangerous: true,
     submit: async () => {
-      await request('deleteMessage', { ...name, seq, time });
+      await change('deleteMessage', { ...name, seq, time });
       list.reset();
       return `Message ${seq} is deleted`;
     },

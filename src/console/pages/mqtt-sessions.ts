@@ -19,7 +19,7 @@ import {
 } from '../parts/elements.ts';
 import { countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
-import { askAndAct, CHANGED, loginAccount, may, request, view } from '../parts/server.ts';
+import { askAndAct, change, CHANGED, loginAccount, may, request, view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
 
 const ROWS = 50;
@@ -147,7 +147,7 @@ function remove(name: Readonly<Record<'account' | 'client', string>>): Promise<v
     confirm: 'Remove',
     isDangerous: true,
     submit: async () => {
-      await request('deleteMqttSession', name);
+      await change('deleteMqttSession', name);
       return `The session ${name.client} is removed`;
     },
   });

@@ -2,9 +2,12 @@
 import type { BucketName, StreamName } from '../parts/addresses.ts';
 import { element, input, labelled } from '../parts/elements.ts';
 import { toBase64 } from '../parts/payload.ts';
-import { askAndAct, request } from '../parts/server.ts';
+import { askAndAct, change } from '../parts/server.ts';
+
+const REPEATABLE = "If you send it again unchanged within the stream's duplicate window, it is stored only once.";
 
 export function publish(name: StreamName): Promise<void> {
+  const withId = messageIds();
   const subject = input({ required: true });
   const headers = element('textarea', { rows: 2, placeholder: 'Name: value', spellcheck: 'false' });
   const payload = payloadFields('Payload', '');
@@ -16,7 +19,7 @@ export function publish(name: StreamName): Promise<void> {
     isWide: true,
     submit: async () => {
       const message = { subject: subject.value.trim(), headers: headers.value, data: payload.base64() };
-      const { seq, isDuplicate, interest } = await request('publish', { ...name, ...message });
+      const { seq, isDuplicate, interest } = await change('publish', { ...name, ...withId(message) }, REPEATABLE);
       if (seq === undefined) return 'Published. The stream sends no acknowledgements.';
       if (isDuplicate === true) return `Not stored: message ${seq} has the same Nats-Msg-Id`;
       if (interest === 'none') return 'Not kept: the stream has interest retention, and no consumer';
@@ -28,6 +31,7 @@ export function publish(name: StreamName): Promise<void> {
 
 /** `entry`: the key, its value and its revision that the dialog begins with. */
 export function putKey(name: BucketName, entry = { key: '', value: '', revision: 0 }): Promise<void> {
+  const withId = messageIds();
   const key = input({ required: true, value: entry.key });
   const value = payloadFields('Value', entry.value);
   return askAndAct({
@@ -39,10 +43,21 @@ export function putKey(name: BucketName, entry = { key: '', value: '', revision:
     submit: async (consent) => {
       const put = { key: key.value.trim(), data: value.base64() };
       const revision = put.key === entry.key ? entry.revision : 0;
-      const { seq } = await request('putKey', { ...name, ...put, revision, consent });
+      const { seq } = await change('putKey', { ...name, ...withId(put), revision, consent }, REPEATABLE);
       return `${key.value} has revision ${seq}`;
     },
   });
+}
+
+/** Returns a function that gives a message an id. A repeated message gets the same one, so it is stored only once. */
+function messageIds(): (message: object) => object {
+  let [content, id] = ['', ''];
+  return (message) => {
+    // `randomUUID` is missing on pages without TLS.
+    if (JSON.stringify(message) !== content) id = crypto.getRandomValues(new BigUint64Array(2)).join('-');
+    content = JSON.stringify(message);
+    return { ...message, id };
+  };
 }
 
 function payloadFields(title: string, initial: string): { readonly fields: readonly HTMLElement[]; base64(): string } {

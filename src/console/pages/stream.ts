@@ -22,7 +22,7 @@ import {
 } from '../parts/elements.ts';
 import { bytes, countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
-import { act, askAndAct, CHANGED, loginHint, may, mayChange, request, view } from '../parts/server.ts';
+import { act, askAndAct, change, CHANGED, loginHint, may, mayChange, request, view } from '../parts/server.ts';
 import { CONSUMER_SETTINGS, editsBetween, STREAM_SETTINGS } from '../parts/settings.ts';
 import { Table } from '../parts/table.ts';
 import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
@@ -155,7 +155,7 @@ function editStream(name: StreamName, config: Config): Promise<void> {
     needs: { account: name.account, operation: `STREAM.UPDATE.${name.stream}` },
     settings: STREAM_SETTINGS,
     save: async (edited, consent) => {
-      const saved = await request('saveStream', {
+      const saved = await change('saveStream', {
         ...name,
         consent,
         edits: editsBetween(config, edited),
@@ -174,7 +174,7 @@ function createConsumer(name: StreamName): Promise<void> {
     settings: CONSUMER_SETTINGS,
     save: async (config) => {
       const consumer = String(config['durable_name']);
-      const saved = await request('saveConsumer', { ...name, consumer, config, isNew: true });
+      const saved = await change('saveConsumer', { ...name, consumer, config, isNew: true });
       return savedText(consumer, saved, 'created');
     },
   });
@@ -182,7 +182,7 @@ function createConsumer(name: StreamName): Promise<void> {
 
 function moveLeader(name: StreamName): Promise<void> {
   return act(async () => {
-    await request('stepDownStream', name);
+    await change('stepDownStream', name);
     return `Another server is about to lead ${name.stream}`;
   });
 }
@@ -199,7 +199,7 @@ function purge(name: StreamName): Promise<void> {
     isDangerous: true,
     submit: async () => {
       if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
-      const { purged } = await request('purgeStream', { ...name, subject: subject.value.trim() });
+      const { purged } = await change('purgeStream', { ...name, subject: subject.value.trim() });
       return purged === 0 ? 'No message matched, so nothing is deleted' : `Deleted ${countOf(purged, 'message')}`;
     },
   });
@@ -216,7 +216,7 @@ function deleteStream(name: StreamName): Promise<void> {
     isDangerous: true,
     submit: async () => {
       if (confirmed.value !== name.stream) throw new Error(`The name of the stream is ${name.stream}`);
-      await request('deleteStream', name);
+      await change('deleteStream', name);
       return `${name.stream} is deleted`;
     },
   });

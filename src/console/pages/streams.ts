@@ -6,7 +6,7 @@ import { button, conditionChips, link, type Page } from '../parts/elements.ts';
 import { bytes, count, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
-import { logIn, loginAccount, may, request, view } from '../parts/server.ts';
+import { change, logIn, loginAccount, may, view } from '../parts/server.ts';
 import { STREAM_SETTINGS } from '../parts/settings.ts';
 import type { SortableColumn } from '../parts/table.ts';
 
@@ -72,7 +72,7 @@ async function createStream(): Promise<void> {
     settings: STREAM_SETTINGS,
     save: async (config) => {
       const stream = String(config['name']);
-      const saved = await request('saveStream', { account, stream, config, isNew: true });
+      const saved = await change('saveStream', { account, stream, config, isNew: true });
       return savedText(stream, saved, 'created');
     },
   });

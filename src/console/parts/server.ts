@@ -1,6 +1,6 @@
 /** Sends the console's requests to the server: for views, for the login, and on behalf of the logged-in user. */
 import type { Answers, View, ViewName, ViewRows } from '../shapes.ts';
-import { VIEW_TIMEOUT_MS } from '../time-limits.ts';
+import { CHANGE_TIMEOUT_MS, VIEW_TIMEOUT_MS } from '../time-limits.ts';
 import { ask, Warning, type DialogQuestion } from './dialog.ts';
 import { button, byId, element, input, labelled, messageOf, notify, update, type Child } from './elements.ts';
 import { toBase64 } from './payload.ts';
@@ -73,23 +73,48 @@ export async function view<Name extends ViewName>(
   return shown;
 }
 
-/** Sends an action as the user who is logged in. Rejects with a message for the user. */
+/** The request may or may not have been carried out. */
+class InDoubt extends Error {}
+
+interface Failure {
+  readonly error?: string;
+  readonly consent?: string;
+  readonly isInDoubt?: boolean;
+}
+
+/** Sends an action that changes nothing, as the user who is logged in. Rejects with a message for the user. */
 export async function request<Name extends keyof Answers>(
   name: Name,
   body: object,
-  authorization = login?.authorization,
+  { authorization = login?.authorization, signal = null }: { authorization?: string; signal?: AbortSignal | null } = {},
 ): Promise<Answers[Name]> {
   if (authorization === undefined) throw new Error('Log in first');
   const headers = { 'Content-Type': 'application/json', Authorization: authorization };
-  const response = await fetch(`console/do/${name}`, { method: 'POST', headers, body: JSON.stringify(body) }).catch(
-    () => undefined,
-  );
-  if (response === undefined) throw new Error(NO_ANSWER);
-  const answer = (await response.json().catch(() => ({}))) as { readonly error?: string; readonly consent?: string };
-  if (response.ok) return answer as Answers[Name];
-  if (answer.consent !== undefined) throw new Warning(answer.error ?? '', { consent: answer.consent });
+  const sent = { method: 'POST', headers, body: JSON.stringify(body), signal };
+  const response = await fetch(`console/do/${name}`, sent).catch(() => undefined);
+  if (response === undefined) throw new InDoubt(NO_ANSWER);
+  const answer = (await response.json().catch(() => undefined)) as Failure | undefined;
+  if (response.ok && answer !== undefined) return answer as Answers[Name];
   if (response.status === UNAUTHORIZED && authorization === login?.authorization) logOut();
-  throw new Error(answer.error ?? `The server answered ${response.status}`);
+  // The answer is cut off, or is that of a proxy.
+  if (answer?.error === undefined)
+    throw new InDoubt(response.ok ? NO_ANSWER : `The answer has status ${response.status}`);
+  if (answer.consent !== undefined) throw new Warning(answer.error, { consent: answer.consent });
+  throw answer.isInDoubt === true ? new InDoubt(answer.error) : new Error(answer.error);
+}
+
+/** Like `request`, for an action that changes something. `advice`: what the user can do if the answer is lost. */
+export async function change<Name extends keyof Answers>(
+  name: Name,
+  body: object,
+  advice = 'Look at the page before you repeat it.',
+): Promise<Answers[Name]> {
+  try {
+    return await request(name, body, { signal: AbortSignal.timeout(CHANGE_TIMEOUT_MS) });
+  } catch (error) {
+    if (!(error instanceof InDoubt)) throw error;
+    throw new Error(`${error.message}. This may or may not have been done. ${advice}`, { cause: error });
+  }
 }
 
 /** Does something for the user, after a login if needed. `work` resolves with the notice to show. */
@@ -139,7 +164,7 @@ export function logIn(): Promise<boolean> {
     submit: async () => {
       const authorization =
         token.value === '' ? `Basic ${encode(`${user.value}:${password.value}`)}` : `Bearer ${encode(token.value)}`;
-      const identity = await request('login', {}, authorization);
+      const identity = await request('login', {}, { authorization });
       setLogin({ authorization, user: user.value || 'token', ...identity });
       dispatchEvent(new Event(CHANGED));
     },

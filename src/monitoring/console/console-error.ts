@@ -12,6 +12,13 @@ export class ConsoleError extends Error {
   }
 }
 
+/** A request to the server's API got no answer, so it may or may not have been carried out. */
+export class Unanswered extends ConsoleError {
+  constructor(message: string) {
+    super(503, message);
+  }
+}
+
 /** Nothing was done, because the user must first read a warning (actions/consent.ts). */
 export class ConsentNeeded extends ConsoleError {
   readonly consent: string;

@@ -1,5 +1,6 @@
 /** Serves the web console on the monitoring port: the page, its data, and the actions of logged-in users. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { JETSTREAM_UNAVAILABLE } from '../../base/api/api-errors.ts';
 import { parseObject } from '../../base/text/json-fields.ts';
 import { LimitedLog } from '../../base/limited-log.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -10,7 +11,7 @@ import type { MonitoringSources } from '../sources.ts';
 import { BadRequest, text } from '../request-fields.ts';
 import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
-import { ConsentNeeded, ConsoleError } from './console-error.ts';
+import { ConsentNeeded, ConsoleError, Unanswered } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
 import { UserSession, type SessionParts } from './user-session.ts';
 import { viewRequest } from './view-request.ts';
@@ -83,7 +84,8 @@ export class Console {
       if (error instanceof BadRequest) return json(400, { error: error.message });
       if (error instanceof ConsentNeeded) return json(error.status, { error: error.message, consent: error.consent });
       if (!(error instanceof ConsoleError)) throw error;
-      return json(error.status, { error: error.message });
+      const isInDoubt = error instanceof Unanswered || error.apiCode === JETSTREAM_UNAVAILABLE.errCode;
+      return json(error.status, { error: error.message, ...(isInDoubt && { isInDoubt }) });
     }
   }
 

@@ -13,7 +13,7 @@ import type { Authenticator, Identity, Refusal } from '../../server/index.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import { mayPublish, type Router } from '../../router/index.ts';
 import { CONSOLE_CALL_TIMEOUT_MS, CONSOLE_LOGIN_TIMEOUT_MS } from '../time-limits.ts';
-import { ConsoleError } from './console-error.ts';
+import { ConsoleError, Unanswered } from './console-error.ts';
 
 const API = '$JS.API.';
 const NO_RESPONDERS = 'NATS/1.0 503';
@@ -174,7 +174,7 @@ export class UserSession {
       }
       if (!isSent) resolve(undefined);
     });
-    if (answer === undefined) throw new ConsoleError(503, noAnswer);
+    if (answer === undefined) throw new Unanswered(noAnswer);
     const { error } = answer;
     if (error === undefined) return answer;
     throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);

@@ -22,7 +22,8 @@ export async function publish(session: UserSession, input: ActionInput): Promise
     session.publish(message);
     return {};
   }
-  const stored = await session.store(message);
+  const { seq, isDuplicate } = await session.store(message);
+  const stored = { seq, isDuplicate: isDuplicate && hasUsersId(input) };
   if (config.retention !== 'interest') return stored;
   return { ...stored, interest: state.consumer_count === 0 ? 'none' : 'possible' };
 }
@@ -52,6 +53,11 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   }
 }
 
+function hasUsersId(input: ActionInput): boolean {
+  return /^Nats-Msg-Id:/m.test(text(input, 'headers'));
+}
+
+/** The `id` comes from the page, which uses it again when the user repeats a message whose answer was lost. */
 function messageOf(subject: string, input: ActionInput, ownHeaders: readonly string[] = []): SessionRequest {
   if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
   const lines = text(input, 'headers')
@@ -59,7 +65,10 @@ function messageOf(subject: string, input: ActionInput, ownHeaders: readonly str
     .filter((line) => line.trim() !== '');
   const malformed = lines.find((line) => !HEADER_LINE.test(line));
   if (malformed !== undefined) throw new ConsoleError(400, `The header "${malformed}" must have the form Name: value`);
-  const headers = headerBlock([...lines.map(byteString), ...ownHeaders]);
+  const id = text(input, 'id');
+  if (!/^[\w-]*$/.test(id)) throw new ConsoleError(400, '"id" may have only letters, digits, - and _');
+  const idHeaders = id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
+  const headers = headerBlock([...lines.map(byteString), ...ownHeaders, ...idHeaders]);
   const data = text(input, 'data');
   const payload = Buffer.from(data, 'base64');
   if (payload.toString('base64') !== data) throw new ConsoleError(400, '"data" must be base64');
