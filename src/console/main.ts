@@ -12,7 +12,7 @@ import { streamsPage } from './pages/streams.ts';
 import { byId, element, messageOf, notify, type Page } from './parts/elements.ts';
 import { REPLACED } from './parts/identity.ts';
 import { findOtherConsoles, showOutage } from './parts/outage.ts';
-import { CHANGED, LOGGED_OUT } from './parts/server.ts';
+import { CHANGED, LOGGED_OUT, refreshRights } from './parts/server.ts';
 import { LATE_ANSWER_MS, MAX_REFRESH_PAUSE_MS, REFRESH_MS } from './time-limits.ts';
 
 /** The pause after a refresh is at least so many times as long as the refresh, so that a large cluster is spared. */
@@ -109,6 +109,7 @@ async function refresh(): Promise<void> {
   refreshing = current;
   const startMs = performance.now();
   void findOtherConsoles();
+  void refreshRights();
   const late = setTimeout(() => {
     if (current === refreshing) showOutage('The server has not answered yet', shownMs);
   }, LATE_ANSWER_MS);

@@ -47,7 +47,7 @@ export interface View<Row> {
 
 /** The answer of each action that the page reads. */
 export interface Answers {
-  readonly login: { readonly account: string; readonly isSystemAccount: boolean };
+  readonly login: { readonly account: string; readonly isSystemAccount: boolean; readonly rights: Rights };
   readonly permitted: object;
   readonly messages: MessagePage;
   readonly latestMessages: MessagePage;
@@ -85,6 +85,14 @@ export interface Answers {
   readonly mqttSessions: MqttSessionPage;
   readonly mqttSession: MqttSessionInfo;
   readonly deleteMqttSession: object;
+}
+
+/** What the page may offer to a login. The server checks each request all the same. */
+export interface Rights {
+  readonly hasJetStream: boolean;
+  /** The subjects to which the user may publish. None if it can't get answers. */
+  readonly allow: readonly string[];
+  readonly deny: readonly string[];
 }
 
 export interface Saved {

@@ -10,6 +10,8 @@ export const WORKERS_REFRESH_MS = 3 * REFRESH_MS;
 export const SUBJECTS_REFRESH_MS = 15_000;
 /** The addresses of the other servers' consoles seldom change. */
 export const SERVERS_REFRESH_MS = MINUTE_MS;
+/** A reload of the server's configuration may change the permissions of a login. */
+export const RIGHTS_REFRESH_MS = MINUTE_MS;
 /** After so long without an answer, the figures turn grey, while the request goes on. */
 export const LATE_ANSWER_MS = 2 * REFRESH_MS;
 /** Time limit for the server's answer with a view. */

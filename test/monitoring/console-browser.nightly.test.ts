@@ -46,8 +46,7 @@ async function readAsReader(page: Page): Promise<void> {
   const second = page.locator('details', { hasText: /^2 / });
   await second.locator('summary').click();
   assert.equal(await second.getByLabel('Data').textContent(), HOSTILE);
-  await button(second, 'Delete …').click();
-  await page.getByText('The user may not publish to $JS.API.STREAM.MSG.DELETE.ORDERS').waitFor();
+  assert.equal(await button(second, 'Delete …').count(), 0);
   await button(page, 'Log out').click();
   await second.waitFor({ state: 'detached' });
 }

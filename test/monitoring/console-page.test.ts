@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { headerLines, hexDump, indentedJson, readable } from '../../src/console/parts/payload.ts';
+import { fulfils } from '../../src/console/parts/rights.ts';
 import { readSetting, writeSetting } from '../../src/console/parts/settings.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
@@ -36,4 +37,10 @@ test('a field writes only its own member, and refuses a value without a known un
   assert.throws(() => writeSetting(config, age, '90'), /units d, h, m, s/);
   const ordered = writeSetting({ metadata: { own: 'x' } }, { title: '', key: 'millrace.order_by' }, 'subject');
   assert.deepEqual(ordered, { metadata: { own: 'x', 'millrace.order_by': 'subject' } });
+});
+
+test('a change is offered if some subject of each of its needs is allowed and not denied', () => {
+  const rights = { hasJetStream: true, allow: ['a.mine', 'b.>', 'c.x'], deny: ['b.secret', 'c.>'] };
+  for (const needs of [['a.*'], ['a.mine', 'b.*'], [['d', 'b.open']]]) assert.ok(fulfils(rights, needs));
+  for (const needs of [['a.other'], ['a.mine', 'b.secret'], ['*.x.y', 'c.*'], [[]]]) assert.ok(!fulfils(rights, needs));
 });

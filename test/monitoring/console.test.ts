@@ -272,7 +272,8 @@ test('reading messages and changing streams must be enabled in the configuration
 
 test('reading messages needs a login, and changes their own permission', () =>
   withConsole({ options: { messages: true } }, async ({ act, refused }) => {
-    assert.deepEqual(await (await act('login', {})).json(), { account: 'A', isSystemAccount: false });
+    const rights = { hasJetStream: true, allow: ['>'], deny: [] };
+    assert.deepEqual(await (await act('login', {})).json(), { account: 'A', isSystemAccount: false, rights });
     const wrong = await act('login', {}, { Authorization: `Basic ${Buffer.from('ops:no').toString('base64')}` });
     assert.deepEqual([wrong.status, refused()], [401, 1]);
     assert.equal((await act('login', {}, { Authorization: '' })).status, 401);

@@ -1,5 +1,5 @@
 /** The console's pages for key-value buckets: the list of buckets, and a bucket's keys with their values and history. */
-import { BUCKET_STREAM_PREFIX, bucketOfStream, isDeletion, streamOfBucket } from '../../kv/bucket.ts';
+import { BUCKET_STREAM_PREFIX, bucketOfStream, isDeletion, streamOfBucket, subjectOfKey } from '../../kv/bucket.ts';
 import type { Answers, EntryPage, ShownMessage } from '../shapes.ts';
 import { address, streamAddress, type BucketName, type StreamName } from '../parts/addresses.ts';
 import {
@@ -22,7 +22,8 @@ import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
 import { asText, fromBase64, headerLines } from '../parts/payload.ts';
-import { CHANGED, mayChange, request } from '../parts/server.ts';
+import { api } from '../parts/rights.ts';
+import { CHANGED, mayChange, offer, request } from '../parts/server.ts';
 import { putKey } from './publishing.ts';
 import { findStream, streamColumns, streamKey } from './streams.ts';
 
@@ -68,7 +69,10 @@ export function keysPage({ account, bucket }: BucketName): Page {
   /** The bucket that this one mirrors. A mirror takes no writes. */
   let origin: string | undefined;
   let hasLeader = false;
-  const mayPut = (): boolean => mayChange(account) && hasLeader && origin === undefined;
+  const mayPut = (key = '>'): boolean =>
+    mayChange(account, api(`STREAM.INFO.${name.stream}`), subjectOfKey({ bucket, key })) &&
+    hasLeader &&
+    origin === undefined;
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
@@ -79,7 +83,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
     return messageItem(name, message, {
       title: key,
       note: operationOf(message) !== 'PUT' && chip('deleted'),
-      buttons: [mayPut() && button('Put a new value …', edit)],
+      buttons: [mayPut(key) && button('Put a new value …', edit)],
       more: () => historyPart(name, message),
     });
   };
@@ -108,7 +112,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
       if (present !== origin) list.reset();
       origin = present;
       hasLeader = row?.leader !== undefined;
-      const put = mayPut() && button('Put a key …', () => putKey(name), 'primary');
+      const put = offer(mayPut, 'Put a key …', () => putKey(name), 'primary');
       update(buttons, put, element('a', { class: 'button', href: streamAddress(name) }, 'Stream'));
       await gate.refresh(() => list.follow(row));
     },

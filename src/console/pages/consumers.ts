@@ -1,11 +1,12 @@
 /** The console's lists of consumers, which show whether their workers keep up, and the button that pauses one. */
 import type { ConsumerRow, View } from '../shapes.ts';
 import { consumerAddress, streamAddress, type ConsumerName } from '../parts/addresses.ts';
-import { button, conditionChips, input, labelled, link, type Child, type Page } from '../parts/elements.ts';
+import { conditionChips, input, labelled, link, type Child, type Page } from '../parts/elements.ts';
 import { count, exact, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
-import { act, askAndAct, change, mayChange } from '../parts/server.ts';
+import { api } from '../parts/rights.ts';
+import { act, askAndAct, change, mayChange, offer } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 
 const MAX_PAUSE_MINUTES = 7 * 24 * 60;
@@ -36,9 +37,12 @@ export class ConsumerTable {
 }
 
 export function pauseButton(row: ConsumerRow): Child {
-  if (!mayChange(row.account)) return undefined;
+  const isAllowed = (): boolean => mayChange(row.account, api(`CONSUMER.PAUSE.${row.stream}.${row.name}`));
   const name = nameOf(row);
-  const made = row.isPaused ? button('Resume', () => resume(name)) : button('Pause …', () => pause(name));
+  const made = row.isPaused
+    ? offer(isAllowed, 'Resume', () => resume(name))
+    : offer(isAllowed, 'Pause …', () => pause(name));
+  if (made === false) return undefined;
   // The attribute makes a refresh replace the button of a consumer that was created again.
   made.dataset['created'] = row.consumerCreated;
   return made;

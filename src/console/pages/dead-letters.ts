@@ -8,6 +8,7 @@ import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
 import { fromBase64, headerLines } from '../parts/payload.ts';
+import { api } from '../parts/rights.ts';
 import { askAndAct, change, mayChange, request } from '../parts/server.ts';
 import type { ConsumerPart } from './consumer-parts.ts';
 import { findStream } from './streams.ts';
@@ -77,7 +78,16 @@ class Holder {
 
   async refresh(): Promise<void> {
     await this.#list.follow(await findStream(this.#holder));
-    this.#sendAll.hidden = !mayChange(this.#name.account) || this.#list.isEmpty;
+    this.#sendAll.hidden = !this.#maySendBack() || this.#list.isEmpty;
+  }
+
+  #maySendBack(): boolean {
+    const { account, stream, consumer } = this.#name;
+    return mayChange(
+      account,
+      api(`CONSUMER.REDRIVE.${stream}.${consumer}`),
+      api(`STREAM.MSG.DELETE.${this.#holder.stream}`),
+    );
   }
 
   #names(): object {
@@ -91,7 +101,7 @@ class Holder {
     return messageItem(this.#holder, message, {
       title: headers.get(DEAD_SUBJECT) ?? message.subject,
       note: chip(reasonOf(headers), 'bad'),
-      buttons: [mayChange(this.#name.account) && button('Send back …', sendBack)],
+      buttons: [this.#maySendBack() && button('Send back …', sendBack)],
     });
   }
 

@@ -1,8 +1,9 @@
 /** The buttons with which an operator retries or terminates an unacknowledged message. */
 import type { ConsumerDetails, OutstandingMessage, Termination } from '../shapes.ts';
 import type { ConsumerName } from '../parts/addresses.ts';
-import { button, element, input, labelled, type Child } from '../parts/elements.ts';
-import { askAndAct, change, mayChange } from '../parts/server.ts';
+import { element, input, labelled, type Child } from '../parts/elements.ts';
+import { api } from '../parts/rights.ts';
+import { askAndAct, change, mayChange, offer } from '../parts/server.ts';
 
 type Job = ConsumerName & Pick<OutstandingMessage, 'seq' | 'deliveries'>;
 
@@ -15,14 +16,16 @@ const OUTCOMES: Readonly<Record<Termination, string>> = {
 
 export function jobButtons(job: Job, { info, termination }: ConsumerDetails): Child {
   const { ack_policy: policy, max_deliver: maxDeliver = -1 } = info.config;
-  if (!mayChange(job.account) || policy !== 'explicit') return undefined;
+  const path = `${job.stream}.${job.consumer}`;
+  const isAllowed = (): boolean => mayChange(job.account, api(`CONSUMER.INFO.${path}`), `$JS.ACK.${path}.>`);
+  if (!isAllowed() || policy !== 'explicit') return undefined;
   // The attribute makes a refresh replace the buttons when the attempt, or the effect of terminating it, changes.
   return element(
     'span',
     { 'data-attempt': `${job.deliveries} ${termination}` },
-    (maxDeliver <= 0 || job.deliveries < maxDeliver) && button('Retry …', () => retry(job)),
+    (maxDeliver <= 0 || job.deliveries < maxDeliver) && offer(isAllowed, 'Retry …', () => retry(job)),
     ' ',
-    button('Terminate …', () => terminate(job, termination), 'danger'),
+    offer(isAllowed, 'Terminate …', () => terminate(job, termination), 'danger'),
   );
 }
 

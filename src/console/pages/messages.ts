@@ -5,8 +5,9 @@ import { button, element, heading, input, labelled, link, searchForm, update, ty
 import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
-import { askAndAct, change, CHANGED, mayChange, request } from '../parts/server.ts';
-import { publish } from './publishing.ts';
+import { api } from '../parts/rights.ts';
+import { askAndAct, change, CHANGED, mayChange, request, view } from '../parts/server.ts';
+import { publishButton } from './publishing.ts';
 import { findStream } from './streams.ts';
 
 /** `wantedSeq`: the message that the list begins with and shows opened; empty for the newest. */
@@ -24,7 +25,8 @@ export function messagesPage(name: StreamName, wantedSeq: string): Page {
   const list: MessageList = new MessageList({
     load: (upTo) => request('latestMessages', { ...name, ...search, upTo: upTo ?? search.upTo, count: PAGE_SIZE }),
     render: (message) => {
-      const remove = mayChange(name.account) && button('Delete …', () => deleteMessage(name, message, list), 'danger');
+      const mayDelete = mayChange(name.account, api(`STREAM.MSG.DELETE.${name.stream}`));
+      const remove = mayDelete && button('Delete …', () => deleteMessage(name, message, list), 'danger');
       const item = messageItem(name, message, { buttons: [remove] });
       item.open = message.seq === search.upTo;
       return item;
@@ -49,8 +51,8 @@ export function messagesPage(name: StreamName, wantedSeq: string): Page {
     title: `Messages of ${name.stream}`,
     element: element('div', {}, heading('Messages', breadcrumbs, buttons), gate.element),
     async refresh() {
-      const stream = await findStream(name);
-      update(buttons, mayChange(name.account) && button('Publish …', () => publish(name)));
+      const [stream, details] = await Promise.all([findStream(name), view('stream', name)]);
+      update(buttons, publishButton(name, details.rows[0]?.info));
       await gate.refresh(() => list.follow(stream));
     },
   };

@@ -19,7 +19,7 @@ import {
 } from '../parts/elements.ts';
 import { countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
-import { askAndAct, change, CHANGED, loginAccount, may, request, view } from '../parts/server.ts';
+import { askAndAct, change, CHANGED, loginAccount, mayChange, request, view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
 
 const ROWS = 50;
@@ -99,7 +99,10 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
   const content = element('div', { hidden: true }, facts, section('Subscriptions', table.element));
   const gate = brokerGate(new LoginGate({ account: name.account, subject: 'the session' }, content));
   const show = (session: MqttSessionInfo | undefined): void => {
-    const removal = session !== undefined && may().actions && button('Remove …', () => remove(name), 'danger');
+    const removal =
+      session !== undefined &&
+      mayChange(name.account, '$MQTT.API.SESSION.DELETE') &&
+      button('Remove …', () => remove(name), 'danger');
     const breadcrumbs = [link('#/mqtt', TITLE), ` in ${name.account}`];
     update(
       head,

@@ -1,12 +1,20 @@
 /** The console's dialogs for publishing a message to a stream, and for setting the value of a key. */
+import type { StreamInfo } from '../shapes.ts';
 import type { BucketName, StreamName } from '../parts/addresses.ts';
-import { element, input, labelled } from '../parts/elements.ts';
+import { element, input, labelled, type Child } from '../parts/elements.ts';
 import { toBase64 } from '../parts/payload.ts';
-import { askAndAct, change } from '../parts/server.ts';
+import { api } from '../parts/rights.ts';
+import { askAndAct, change, mayChange, offer } from '../parts/server.ts';
 
 const REPEATABLE = "If you send it again unchanged within the stream's duplicate window, it is stored only once.";
 
-export function publish(name: StreamName): Promise<void> {
+export function publishButton(name: StreamName, info: StreamInfo | undefined): Child {
+  const subjects = info?.config.subjects ?? [];
+  const isAllowed = (): boolean => mayChange(name.account, api(`STREAM.INFO.${name.stream}`), subjects);
+  return subjects.length > 0 && offer(isAllowed, 'Publish …', () => publish(name));
+}
+
+function publish(name: StreamName): Promise<void> {
   const withId = messageIds();
   const subject = input({ required: true });
   const headers = element('textarea', { rows: 2, placeholder: 'Name: value', spellcheck: 'false' });

@@ -5,7 +5,6 @@ import { Charts } from '../parts/charts.ts';
 import { configItems, editConfig, savedText } from '../parts/configuration.ts';
 import {
   adviceBoxes,
-  button,
   conditionChips,
   element,
   factItems,
@@ -22,12 +21,13 @@ import {
 } from '../parts/elements.ts';
 import { bytes, countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
-import { act, askAndAct, change, CHANGED, loginHint, may, mayChange, request, view } from '../parts/server.ts';
+import { api, savingConsumer } from '../parts/rights.ts';
+import { act, askAndAct, change, CHANGED, loginHint, may, mayChange, offer, request, view } from '../parts/server.ts';
 import { CONSUMER_SETTINGS, editsBetween, STREAM_SETTINGS } from '../parts/settings.ts';
 import { Table } from '../parts/table.ts';
 import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
 import { ConsumerTable } from './consumers.ts';
-import { publish } from './publishing.ts';
+import { publishButton } from './publishing.ts';
 import { findStream } from './streams.ts';
 
 export function streamPage(name: StreamName): Page {
@@ -49,7 +49,6 @@ export function streamPage(name: StreamName): Page {
     element('div', { class: 'columns' }, section('Subjects', subjects.element), section('Configuration', config)),
   );
   let info: StreamInfo | undefined;
-  const edit = (): unknown => info && editStream(name, info.config);
   return {
     title: name.stream,
     element: element(
@@ -73,7 +72,7 @@ export function streamPage(name: StreamName): Page {
         return;
       }
       update(state, conditionChips(row.conditions));
-      update(buttons, ...buttonsOf(name, row, info && edit));
+      update(buttons, ...buttonsOf(name, row, () => info));
       update(advice, ...adviceBoxes(row.conditions));
       update(facts, ...factItems(factsOf(row, info)));
       update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
@@ -102,18 +101,26 @@ function factsOf(row: StreamRow, info: StreamInfo | undefined): ShownFact[] {
   ];
 }
 
-function buttonsOf(name: StreamName, { replicas }: StreamRow, edit: (() => unknown) | undefined): Child[] {
-  const browse =
-    may().messages && element('a', { class: 'button primary', href: messagesAddress(name) }, 'Look into messages');
-  if (!mayChange(name.account)) return [browse, loginHint(name.account)];
+function buttonsOf(name: StreamName, { replicas }: StreamRow, info: () => StreamInfo | undefined): Child[] {
+  const { account, stream } = name;
+  const mayAsk =
+    (...operations: readonly string[]) =>
+    (): boolean =>
+      mayChange(account, ...operations.map((operation) => api(`STREAM.${operation}.${stream}`)));
+  const edit = (): unknown => info() && editStream(name, info()!.config);
   return [
-    browse,
-    button('Publish …', () => publish(name)),
-    button('New consumer …', () => createConsumer(name)),
-    edit && button('Edit …', edit),
-    replicas.length > 1 && button('Move leader', () => moveLeader(name)),
-    button('Purge …', () => purge(name), 'danger'),
-    button('Delete …', () => deleteStream(name), 'danger'),
+    may().messages && element('a', { class: 'button primary', href: messagesAddress(name) }, 'Look into messages'),
+    publishButton(name, info()),
+    offer(
+      () => mayChange(account, savingConsumer(name)),
+      'New consumer …',
+      () => createConsumer(name),
+    ),
+    info() && offer(mayAsk('INFO', 'UPDATE'), 'Edit …', edit),
+    replicas.length > 1 && offer(mayAsk('LEADER.STEPDOWN'), 'Move leader', () => moveLeader(name)),
+    offer(mayAsk('PURGE'), 'Purge …', () => purge(name), 'danger'),
+    offer(mayAsk('DELETE'), 'Delete …', () => deleteStream(name), 'danger'),
+    loginHint(account),
   ];
 }
 

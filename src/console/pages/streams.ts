@@ -2,11 +2,12 @@
 import type { StreamRow } from '../shapes.ts';
 import { streamAddress, type StreamName } from '../parts/addresses.ts';
 import { editConfig, savedText } from '../parts/configuration.ts';
-import { button, conditionChips, link, type Page } from '../parts/elements.ts';
+import { conditionChips, link, type Page } from '../parts/elements.ts';
 import { bytes, count, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
-import { change, logIn, loginAccount, may, view } from '../parts/server.ts';
+import { api } from '../parts/rights.ts';
+import { change, loginAccount, mayChange, offer, view } from '../parts/server.ts';
 import { STREAM_SETTINGS } from '../parts/settings.ts';
 import type { SortableColumn } from '../parts/table.ts';
 
@@ -21,7 +22,9 @@ export function streamsPage(): Page {
     rates,
     keyOf: streamKey,
     columns: Object.values(streamColumns(rates)),
-    buttons: () => [may().actions && button('New stream …', createStream, 'primary')],
+    buttons: () => [
+      offer(() => mayChange(loginAccount() ?? '', api('STREAM.CREATE.*')), 'New stream …', createStream, 'primary'),
+    ],
   });
 }
 
@@ -60,7 +63,6 @@ export function streamColumns(rates: Rates) {
 }
 
 async function createStream(): Promise<void> {
-  if (loginAccount() === undefined) await logIn();
   const account = loginAccount();
   if (account === undefined) return;
   const replicas = (await view('servers')).total >= PROPOSED_REPLICAS ? PROPOSED_REPLICAS : 1;

@@ -1,9 +1,10 @@
 /** Sends the console's requests to the server: for views, for the login, and on behalf of the logged-in user. */
-import type { Answers, View, ViewName, ViewRows } from '../shapes.ts';
-import { CHANGE_TIMEOUT_MS, VIEW_TIMEOUT_MS } from '../time-limits.ts';
+import type { Answers, Rights, View, ViewName, ViewRows } from '../shapes.ts';
+import { CHANGE_TIMEOUT_MS, RIGHTS_REFRESH_MS, VIEW_TIMEOUT_MS } from '../time-limits.ts';
 import { ask, Warning, type DialogQuestion } from './dialog.ts';
 import { button, byId, element, input, labelled, messageOf, notify, update, type Child } from './elements.ts';
 import { toBase64 } from './payload.ts';
+import { api, fulfils, type Need } from './rights.ts';
 
 /** Events of the window: the user has logged in or changed something, and has logged out. */
 export const CHANGED = 'millrace-changed';
@@ -11,6 +12,7 @@ export const LOGGED_OUT = 'millrace-logged-out';
 
 const NO_ANSWER = 'The server does not answer';
 const UNAUTHORIZED = 401;
+const ALL_RIGHTS: Rights = { hasJetStream: true, allow: ['>'], deny: [] };
 
 export type QueryParameters = Readonly<Record<string, string | number>>;
 
@@ -19,6 +21,8 @@ interface Login {
   readonly user: string;
   readonly account: string;
   readonly isSystemAccount: boolean;
+  /** Missing if a server of 0.11.0 has answered, or its page has stored the login. */
+  readonly rights?: Rights;
 }
 
 /** The requirements of an action: a login to this account, with the permission for this request to the JetStream API. */
@@ -30,6 +34,7 @@ export interface Needs {
 /** The credentials stay in the storage of this tab, so they outlast a reload, but neither the tab nor a logout. */
 const LOGIN_KEY = 'millrace-login';
 let login = storedLogin();
+let rightsAskedMs = -Infinity;
 let allowed = { messages: false, actions: false };
 
 /** Returns the features that the configuration allows, according to the latest view. */
@@ -37,18 +42,46 @@ export function may(): View<unknown>['may'] {
   return allowed;
 }
 
-/** Whether to offer changes in `account`. Without a login they are offered, and begin with one. */
-export function mayChange(account: string): boolean {
-  return allowed.actions && (login?.account ?? account) === account;
+/** Whether to offer a change of streams in `account`. Without a login it is offered, and begins with one. */
+export function mayChange(account: string, ...needs: readonly Need[]): boolean {
+  if (!allowed.actions || login === undefined) return allowed.actions;
+  const { rights = ALL_RIGHTS } = login;
+  return login.account === account && rights.hasJetStream && fulfils(rights, needs);
 }
 
 export function mayChangeCluster(): boolean {
-  return allowed.actions && login?.isSystemAccount !== false;
+  if (!allowed.actions || login === undefined) return allowed.actions;
+  return login.isSystemAccount && fulfils(login.rights ?? ALL_RIGHTS, [api('META.LEADER.STEPDOWN')]);
 }
 
-/** Stands in place of the buttons that `mayChange` rules out. */
+/** Returns a button, if `isAllowed`. That is asked again after the login with which a click may begin. */
+export function offer(
+  isAllowed: () => boolean,
+  text: string,
+  click: () => unknown,
+  kind?: 'primary' | 'danger',
+): HTMLButtonElement | false {
+  const clicked = async (): Promise<void> => {
+    if (login === undefined && !(await logIn())) return;
+    if (isAllowed()) await click();
+    else notify(`${login?.user ?? ''} in ${login?.account ?? ''} may not do that`, 'bad');
+  };
+  return isAllowed() && button(text, clicked, kind);
+}
+
+/** Stands in place of the buttons that `mayChange` rules out because of the account. */
 export function loginHint(account: string): Child {
-  return allowed.actions && !mayChange(account) && button(`To make changes, log in to ${account}`, logIn);
+  const isElsewhere = login !== undefined && login.account !== account;
+  return allowed.actions && isElsewhere && button(`To make changes, log in to ${account}`, logIn);
+}
+
+/** Reads the rights of the login again from time to time. Never rejects. */
+export async function refreshRights(): Promise<void> {
+  const former = login;
+  if (former === undefined || performance.now() - rightsAskedMs < RIGHTS_REFRESH_MS) return;
+  rightsAskedMs = performance.now();
+  const identity = await request('login', {}).catch(() => undefined);
+  if (identity !== undefined && login === former) setLogin({ ...former, ...identity });
 }
 
 /** Undefined: no user is logged in. */
@@ -86,7 +119,10 @@ interface Failure {
 export async function request<Name extends keyof Answers>(
   name: Name,
   body: object,
-  { authorization = login?.authorization, signal = null }: { authorization?: string; signal?: AbortSignal | null } = {},
+  {
+    authorization = login?.authorization,
+    signal = null,
+  }: { authorization?: string | undefined; signal?: AbortSignal | null } = {},
 ): Promise<Answers[Name]> {
   if (authorization === undefined) throw new Error('Log in first');
   const headers = { 'Content-Type': 'application/json', Authorization: authorization };
@@ -178,6 +214,7 @@ function logOut(): void {
 
 function setLogin(next: Login | undefined): void {
   login = next;
+  rightsAskedMs = performance.now();
   showUser();
   try {
     if (next === undefined) sessionStorage.removeItem(LOGIN_KEY);

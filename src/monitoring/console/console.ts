@@ -112,6 +112,10 @@ export class Console {
       return await action.run(session.expecting(text(input, 'created')), input, {
         gathering: this.#gathering,
         maxPayloadBytes: sources.options().maxPayloadBytes,
+        // A server without JetStream doesn't know what the others allow.
+        hasJetStream: (wanted) =>
+          sources.options().jetStream === undefined ||
+          !sources.accountOptions().some((each) => each.name === wanted && each.jetStream === undefined),
       });
     } catch (error) {
       if (error instanceof ConsoleError && error.status === 403) {

@@ -9,6 +9,7 @@ import { byteString } from '../../base/text/byte-string.ts';
 import { parseObject } from '../../base/text/json-fields.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { randomToken } from '../../base/text/random-token.ts';
+import type { Rights } from '../../console/shapes.ts';
 import type { Authenticator, Identity, Refusal } from '../../server/index.ts';
 import { DEFAULT_OPTIONS, type Credentials } from '../../protocol/index.ts';
 import { mayPublish, type Router } from '../../router/index.ts';
@@ -113,6 +114,12 @@ export class UserSession {
     if (!mayPublish(this.identity, Buffer.from(API + operation))) throw notPermitted(API + operation);
   }
 
+  /** Returns the rules for publishing. They allow nothing to a user who could not receive the answers. */
+  publishRules(): Pick<Rights, 'allow' | 'deny'> {
+    const { allow = ['>'], deny = [] } = this.identity.permissions?.options?.publish ?? {};
+    return { allow: this.#maySubscribe(`${INBOX}any`) ? allow : [], deny };
+  }
+
   /** Publishes a message, and resolves with its sequence when a stream has stored it. @throws {ConsoleError} */
   async store(message: SessionRequest): Promise<{ readonly seq: number; readonly isDuplicate: boolean }> {
     // Subscribers of the subject get the message too, and may answer before the stream does.
@@ -142,10 +149,10 @@ export class UserSession {
     isAwaited: (answer: ApiAnswer) => boolean,
     noAnswer = NO_ANSWER,
   ): Promise<ApiAnswer> {
-    const { account, permissions, maxSubscriptions } = this.identity;
+    const { account } = this.identity;
     const { router, runtime } = this.#parts;
     const reply = INBOX + randomToken(runtime);
-    if (permissions?.maySubscribe(reply, undefined) === false || maxSubscriptions === 0) {
+    if (!this.#maySubscribe(reply)) {
       throw new ConsoleError(403, `The user may not subscribe to ${INBOX}>`);
     }
     const answer = await new Promise<ApiAnswer | undefined>((resolve) => {
@@ -178,6 +185,11 @@ export class UserSession {
     const { error } = answer;
     if (error === undefined) return answer;
     throw new ConsoleError(error.code ?? 500, error.description ?? 'JetStream refused', error.err_code);
+  }
+
+  #maySubscribe(inbox: string): boolean {
+    const { permissions, maxSubscriptions } = this.identity;
+    return permissions?.maySubscribe(inbox, undefined) !== false && maxSubscriptions !== 0;
   }
 
   /** Returns false if there was no receiver. @throws {ConsoleError} if a client of this user would be refused */

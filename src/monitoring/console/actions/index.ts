@@ -28,6 +28,7 @@ const MAX_PAUSE_MINUTES = 7 * 24 * 60;
 interface ActionContext {
   readonly gathering: Gathering;
   readonly maxPayloadBytes: number;
+  readonly hasJetStream: (account: string) => boolean;
 }
 
 type Run = (session: UserSession, input: ActionInput, context: ActionContext) => Promise<object>;
@@ -49,11 +50,7 @@ const changingConsumer = (run: Run): Action =>
   });
 
 export const ACTIONS: Readonly<Record<string, Action>> = {
-  login: {
-    changes: false,
-    isInAccount: false,
-    run: ({ identity: { account, isSystemAccount } }) => Promise.resolve({ account, isSystemAccount }),
-  },
+  login: { changes: false, isInAccount: false, run: describeLogin },
   permitted: reading(checkPermitted),
   messages: reading(readMessages),
   latestMessages: reading(readLatestMessages),
@@ -99,6 +96,16 @@ async function readOrderKeys(
   session.checkMayAsk(`STREAM.MSG.GET.${stream}`);
   const parameters = new URLSearchParams({ account, stream, consumer, sort: 'waiting' });
   return { keys: (await gathering.view(viewRequest(view, (key) => parameters.get(key))!)).rows };
+}
+
+function describeLogin(
+  session: UserSession,
+  _: ActionInput,
+  { hasJetStream }: ActionContext,
+): Promise<Answers['login']> {
+  const { account, isSystemAccount } = session.identity;
+  const rights = { hasJetStream: !isSystemAccount && hasJetStream(account), ...session.publishRules() };
+  return Promise.resolve({ account, isSystemAccount, rights });
 }
 
 /** Lets the page refuse before it opens a dialog. Without an `operation`, only the account is checked. */
