@@ -222,6 +222,9 @@ export interface ConnectionRow extends Ranked {
   readonly outMessages: number;
   readonly inBytes: number;
   readonly outBytes: number;
+  /** Messages per second, only in the list. Missing at the first look, and from servers of 0.11.0. */
+  readonly inRate?: number;
+  readonly outRate?: number;
   readonly isSlow: boolean;
 }
 
@@ -350,7 +353,7 @@ export interface MessagePage {
 /** The last messages of keys or objects. They are sorted by name if `unread` is given, and otherwise newest first. */
 export interface EntryPage {
   readonly messages: readonly ShownMessage[];
-  /** The name after which the next page begins, or the sequence at which it does. Missing: this is the last one. */
+  /** The subject after which the next page begins, or the sequence at which it does. Missing: this is the last one. */
   readonly next?: string | number;
   /** The number of later names, some of which may be deleted. */
   readonly unread?: number;

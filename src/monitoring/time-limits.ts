@@ -54,6 +54,8 @@ export const PROFILE_SAMPLE_MS = 2;
 export const KEEP_ALIVE_MS = 30_000;
 /** How long a view is reused for other users who request the same. */
 export const VIEW_FRESH_MS = 900;
+/** An older count of a connection's messages says nothing about its present rate. */
+export const MAX_RATE_AGE_MS = 30_000;
 export const CONSOLE_LOGIN_TIMEOUT_MS = CLIENT_TIMEOUT_MS;
 /** Time limit for an API call of a console's user. It is longer than the API's own. */
 export const CONSOLE_CALL_TIMEOUT_MS = 2 * LEADER_WAIT_MS;

@@ -1,7 +1,9 @@
 /** The web console in a browser: its warnings, notices, states, buttons and lists agree with the server. */
 import assert from 'node:assert/strict';
-import { RetentionPolicy } from 'nats';
+import { text } from 'node:stream/consumers';
+import { connect, RetentionPolicy } from 'nats';
 import type { Page, Route } from 'playwright-core';
+import { waitFor } from '../harness/wait-for.ts';
 import { answer, button, item, openDialog, scene, sees, takeJob, WORKER } from './console-stage.ts';
 
 const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
@@ -131,4 +133,62 @@ scene('a lost answer is no failure, and the second click stores nothing more', a
   await openDialog(page, page, 'Publish …');
   await answer(page, 'Publish', { Subject: 'ONCE', Payload: 'pay' });
   await sees(page, 'Stored as message 2');
+});
+
+async function search(page: Page, words: string): Promise<void> {
+  await page.getByLabel('Name', { exact: true }).fill(words);
+  await button(page, 'Search').click();
+}
+
+scene('objects are found by any name, with any metadata, and in mirrors of mirrors', async (s) => {
+  const { page, js, jsm, visit } = s;
+  const store = await js.views.os('papers');
+  const names = [...Array.from({ length: 49 }, (_, i) => `A${i}`), 'Möller.pdf', 'Müller.pdf', 'résumé.pdf'];
+  await Promise.all(names.map((name) => store.putBlob({ name }, Buffer.from('x'))));
+  await store.putBlob({ name: 'wordy', metadata: { notes: 'n'.repeat(20_000) } }, Buffer.from('content'));
+  await (await js.views.kv('first')).put('colour', 'red');
+  for (const [name, origin] of [
+    ['OBJ_shadow', 'OBJ_papers'],
+    ['KV_second', 'KV_first'],
+    ['KV_third', 'KV_second'],
+  ] as const) {
+    await jsm.streams.add({ name, mirror: { name: origin } });
+    const { last_seq: last } = (await jsm.streams.info(origin)).state;
+    await waitFor('the mirror', async () => (await jsm.streams.info(name)).state.last_seq === last);
+  }
+  await visit('buckets/$G/third');
+  await item(page, /colour.*red/).waitFor();
+  await visit('objects/$G/shadow');
+  await button(page, 'Load more').click();
+  await sees(page, ', 53 objects by name');
+  await search(page, 'résumé');
+  await sees(page, ', 1 object by name');
+  await item(page, 'résumé.pdf').waitFor();
+  await search(page, 'wordy');
+  await item(page, 'wordy').locator('summary').click();
+  const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
+  assert.equal(await text(await saved.createReadStream()), 'content');
+});
+
+scene('connections are sorted by the rates that they show, and found by their address', async ({ page, client }) => {
+  const login = { servers: client.getServer(), user: 'ops', pass: 'secret' };
+  const [before, now] = await Promise.all([connect({ ...login, name: 'before' }), connect({ ...login, name: 'now' })]);
+  for (let i = 0; i < 50_000; i++) before.publish('noise');
+  await before.flush();
+  const ticking = setInterval(() => {
+    now.publish('noise');
+  }, 50);
+  try {
+    await button(page, 'In').click();
+    await sees(page, 'by in');
+    await page.getByRole('row', { name: /^before .* 0\/s 0\/s/ }).waitFor();
+    const first = page.locator('tbody tr:first-child', { hasText: /^now/ });
+    const [address] = /127\.0\.0\.1:\d+/.exec(await first.innerText())!;
+    await page.getByRole('searchbox').fill(address);
+    await sees(page, '1 of 1,');
+    await first.waitFor();
+  } finally {
+    clearInterval(ticking);
+    await Promise.all([before.close(), now.close()]);
+  }
 });

@@ -466,7 +466,7 @@ test('the keys of a mirror are listed under the subjects of its origin, or under
       return isMatch ? { message: { seq: 1, subject } } : { error: { code: 404, err_code: 10037 } };
     });
     await withConsole({ options: { messages: true }, router }, async ({ act }) => {
-      const { messages } = (await (await act('keys', { bucket: 'copy', origin: 'origin' })).json()) as MessagePage;
+      const { messages } = (await (await act('keys', { bucket: 'copy', isMirror: true })).json()) as MessagePage;
       assert.deepEqual(
         messages.map((message) => message.subject),
         [subject],

@@ -1,6 +1,6 @@
 /** The console's pages for key-value buckets: the list of buckets, and a bucket's keys with their values and history. */
-import { BUCKET_STREAM_PREFIX, bucketOfStream, isDeletion, streamOfBucket, subjectOfKey } from '../../kv/bucket.ts';
-import type { Answers, EntryPage, ShownMessage } from '../shapes.ts';
+import { BUCKET_STREAM_PREFIX, isDeletion, streamOfBucket, subjectOfKey } from '../../kv/bucket.ts';
+import type { Answers, EntryPage, ShownMessage, StreamRow } from '../shapes.ts';
 import { address, streamAddress, type BucketName, type StreamName } from '../parts/addresses.ts';
 import {
   button,
@@ -62,17 +62,19 @@ export function continuing(next: EntryPage['next']): object {
   return typeof next === 'string' ? { after: next } : { from: next };
 }
 
+/** Only a leader reports that a stream is a mirror. */
+export function mirrors(row: StreamRow | undefined): boolean {
+  return row?.origins.some(({ kind }) => kind === 'mirror') === true;
+}
+
 export function keysPage({ account, bucket }: BucketName): Page {
   const name = { account, bucket, stream: streamOfBucket(bucket) };
   const filter = input({ placeholder: 'part of a key, or wildcards * and >' });
   let wanted = '';
-  /** The bucket that this one mirrors. A mirror takes no writes. */
-  let origin: string | undefined;
+  let isMirror = false;
   let hasLeader = false;
   const mayPut = (key = '>'): boolean =>
-    mayChange(account, api(`STREAM.INFO.${name.stream}`), subjectOfKey({ bucket, key })) &&
-    hasLeader &&
-    origin === undefined;
+    mayChange(account, api(`STREAM.INFO.${name.stream}`), subjectOfKey({ bucket, key })) && hasLeader && !isMirror;
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
@@ -88,7 +90,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
     });
   };
   const list: MessageList = new MessageList({
-    load: (next) => request('keys', { ...name, origin, key: wanted, ...continuing(next) }),
+    load: (next) => request('keys', { ...name, isMirror, key: wanted, ...continuing(next) }),
     render: keyItem,
     none: 'No keys found.',
     noun: 'key',
@@ -106,11 +108,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
     element: element('div', {}, heading(bucket, breadcrumbs, buttons), gate.element),
     async refresh() {
       const row = await findStream(name);
-      const mirrored = row?.origins.find(({ kind }) => kind === 'mirror');
-      // Only a leader reports the origin.
-      const present = mirrored && bucketOfStream(mirrored.name);
-      if (present !== origin) list.reset();
-      origin = present;
+      isMirror = mirrors(row);
       hasLeader = row?.leader !== undefined;
       const put = offer(mayPut, 'Put a key …', () => putKey(name), 'primary');
       update(buttons, put, element('a', { class: 'button', href: streamAddress(name) }, 'Stream'));

@@ -26,13 +26,10 @@ export function connectionLink(row: ConnectionRow): HTMLElement {
 }
 
 export function connectionsPage(): Page {
-  const rates = new Rates();
-  const rate = (key: 'inMessages' | 'outMessages') => (row: ConnectionRow) =>
-    rates.of(`${connectionKey(row)} ${key}`, row[key], row.atMs);
+  const rate = (value: number | undefined): string => (value === undefined ? '…' : `${count(value)}/s`);
   return listPage({
     view: 'connections',
     title: 'Connections',
-    rates,
     keyOf: connectionKey,
     columns: [
       { title: 'Client', kind: 'name', sort: 'name', cell: connectionLink },
@@ -40,8 +37,8 @@ export function connectionsPage(): Page {
       { title: 'User', sort: 'user', cell: userOf },
       { title: 'Address', sort: 'address', isMinor: true, cell: (row) => row.address },
       { title: 'Server', sort: 'node', cell: ({ node }) => node },
-      { title: 'In', kind: 'number', sort: 'inMessages', cell: rate('inMessages') },
-      { title: 'Out', kind: 'number', sort: 'outMessages', cell: rate('outMessages') },
+      { title: 'In', kind: 'number', sort: 'inRate', cell: ({ inRate }) => rate(inRate) },
+      { title: 'Out', kind: 'number', sort: 'outRate', cell: ({ outRate }) => rate(outRate) },
       {
         title: 'Pending bytes',
         kind: 'number',

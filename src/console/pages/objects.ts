@@ -17,9 +17,9 @@ import { bytes, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList } from '../parts/message-list.ts';
 import { download, lazyDetails, messageItem, payloadView } from '../parts/message-view.ts';
-import { asText, fromBase64, parsed } from '../parts/payload.ts';
+import { fromBase64, parsed } from '../parts/payload.ts';
 import { CHANGED, request } from '../parts/server.ts';
-import { bucketList, continuing } from './buckets.ts';
+import { bucketList, continuing, mirrors } from './buckets.ts';
 import { findStream } from './streams.ts';
 
 const PREFIX = 'OBJ_';
@@ -47,8 +47,9 @@ export function objectsPage({ account, bucket }: BucketName): Page {
   const stream = { account, stream: PREFIX + bucket };
   const search = input({ placeholder: 'part of a name' });
   let wanted = '';
+  let isMirror = false;
   const list = new MessageList({
-    load: (next) => request('objects', { ...stream, bucket, search: wanted, ...continuing(next) }),
+    load: (next) => request('objects', { ...stream, bucket, isMirror, search: wanted, ...continuing(next) }),
     render: (message) => {
       const info = infoOf(message);
       if (info === undefined) return messageItem(stream, message);
@@ -57,7 +58,12 @@ export function objectsPage({ account, bucket }: BucketName): Page {
         element('span', { class: 'preview' }, info.description ?? ''),
         element('span', { class: 'when' }, `${info.options?.link ? 'link' : bytes(info.size)} · ${time(message.time)}`),
       ];
-      return lazyDetails(summary, () => objectBody({ ...stream, subject: `$O.${bucket}.C.${info.nuid}` }, info));
+      // In a mirror, the subjects name the origin.
+      const subject = `$O.${message.subject.split('.')[1]!}.C.${info.nuid}`;
+      const isCut = fromBase64(message.data).length < message.bytes;
+      const cut =
+        isCut && element('p', { class: 'warn' }, 'Its description, metadata and headers are too long to show.');
+      return lazyDetails(summary, () => element('div', {}, cut, objectBody({ ...stream, subject }, info)));
     },
     none: 'No objects.',
     noun: 'object',
@@ -87,14 +93,15 @@ export function objectsPage({ account, bucket }: BucketName): Page {
     ),
     async refresh() {
       const row = await findStream(stream);
+      isMirror = mirrors(row);
       await gate.refresh(() => list.follow(row));
     },
   };
 }
 
-/** Undefined: the message describes no object, or is too long to be shown whole. */
+/** Undefined: the message describes no object. */
 function infoOf({ data }: ShownMessage): ObjectInfo | undefined {
-  const info = parsed(asText(fromBase64(data)) ?? '') as Partial<ObjectInfo> | null | undefined;
+  const info = parsed(new TextDecoder().decode(fromBase64(data))) as Partial<ObjectInfo> | null | undefined;
   // A link has no content, and so may lack both.
   const { name, nuid = '', size = 0 } = info ?? {};
   return typeof name === 'string' && typeof nuid === 'string' && typeof size === 'number'

@@ -55,8 +55,8 @@ export class MessageList {
   async follow(stream: StreamRow | undefined): Promise<void> {
     this.element.hidden = stream === undefined;
     if (stream === undefined) throw new Error('There is no such stream.');
-    const { lastSeq = 0, messages = 0, leader } = stream;
-    const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined}`, this.#resets];
+    const { lastSeq = 0, messages = 0, leader, origins } = stream;
+    const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined} ${origins.length}`, this.#resets];
     if ((version === this.#version && !this.#hasFailed) || this.#isHeld()) return;
     const page = await this.#settings.load(undefined).catch((error: unknown) => {
       this.#hasFailed = true;

@@ -9,6 +9,7 @@ import type { ConsumerLoad, StrandedJobs, StreamLoad } from '../loads.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { CONSUMER_STOPPED, consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
 import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
+import type { MessageRates } from './connection-rates.ts';
 import type { Row } from './view-request.ts';
 import { withWorkCondition } from './work-conditions.ts';
 
@@ -146,7 +147,7 @@ export function consumerRow(
   } satisfies ConsumerRow;
 }
 
-export function connectionRow(node: string, connection: ConnectionFacts): Row {
+export function connectionRow(node: string, connection: ConnectionFacts, rates?: MessageRates): Row {
   const { cid, account, user, name, lang, version, ip, port, startUs, pendingBytes, subscriptionCount } = connection;
   const { inMsgs, outMsgs, inBytes, outBytes, security, rttUs } = connection;
   const isSlow = pendingBytes >= SLOW_PENDING_BYTES;
@@ -169,6 +170,7 @@ export function connectionRow(node: string, connection: ConnectionFacts): Row {
     outBytes,
     atMs: Date.now(),
     isSlow,
-    rank: (isSlow ? RANKS.warn : 0) + inMsgs + outMsgs,
+    ...rates,
+    rank: (isSlow ? RANKS.warn : 0) + (rates === undefined ? 0 : rates.inRate + rates.outRate),
   } satisfies ConnectionRow;
 }

@@ -4,12 +4,14 @@
  */
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import { isSubjectSubset } from '../../base/matching/subjects.ts';
+import { formatAddress } from '../../base/text/address.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { History } from '../history/index.ts';
 import type { StreamLoad } from '../loads.ts';
 import { SAMPLE_INTERVAL_MS } from '../time-limits.ts';
 import type { MonitoringSources } from '../sources.ts';
 import { Watch } from '../watch.ts';
+import { ConnectionRates } from './connection-rates.ts';
 import { connectionRow, consumerRow, serverRow, streamRow } from './rows.ts';
 import type { ConnectionDetails, HistoryRow, OutstandingMessage } from '../../console/shapes.ts';
 import { partOf, type Row, type ViewPart, type ViewRequest } from './view-request.ts';
@@ -29,6 +31,7 @@ export class Views {
   readonly #history: History;
   /** Rates, by which the lists of all streams and consumers are sorted. */
   readonly #watches = { streams: new Watch(), consumers: new Watch() } as const;
+  readonly #connectionRates = new ConnectionRates();
 
   constructor(parts: { readonly sources: MonitoringSources; readonly history: History }) {
     this.#sources = parts.sources;
@@ -119,9 +122,10 @@ export class Views {
 
   #connections(request: ViewRequest): Promise<Row[]> {
     return this.#eachConnection((connection, node) => {
-      const { name, user, ip, account, lang } = connection;
-      const isAsked = matches(request, account, [name, user, ip, account, lang, node]);
-      return isAsked ? connectionRow(node, connection) : undefined;
+      const { name, mqttClient = '', user, ip, port, account, lang, version } = connection;
+      const rates = this.#connectionRates.of(connection, performance.now());
+      const shown = [name, mqttClient, user, formatAddress({ host: ip, port }), account, `${lang} ${version}`, node];
+      return matches(request, account, shown) ? connectionRow(node, connection, rates) : undefined;
     });
   }
 

@@ -2,6 +2,7 @@
  * The console's actions that list the keys of a bucket and the objects of a store. Each is the last message of a subject.
  * A client would get the list from a consumer, which looking at a page must not create.
  */
+import { isUtf8 } from 'node:buffer';
 import { JETSTREAM_UNAVAILABLE } from '../../../base/api/api-errors.ts';
 import { isValidSubject } from '../../../base/matching/subjects.ts';
 import { parseObject } from '../../../base/text/json-fields.ts';
@@ -26,16 +27,19 @@ interface Listing {
   readonly searchedSubject: string;
   readonly nameOf: (subject: string) => string;
   readonly isListed: (last: ApiMessage) => boolean;
+  readonly show: (last: ApiMessage) => ShownMessage;
 }
 
-/** `key`: a part of a key, or a filter with wildcards. `origin`: the bucket that this one mirrors. */
+/** `key`: a part of a key, or a filter with wildcards. */
 export async function readKeys(session: UserSession, input: ActionInput): Promise<EntryPage> {
-  const bucket = await bucketInSubjects(session, input);
+  const stream = streamOfBucket(name(input, 'bucket'));
+  const keysOf = (bucket: string): string => subjectOfKey({ bucket, key: '>' });
+  const bucket = await bucketInSubjects(new StoredMessages(session, stream), input, keysOf);
   const isFilter = /[*>]/.test(text(input, 'key'));
   const search = isFilter ? '' : text(input, 'key');
   const searchedSubject = subjectOfKey({ bucket, key: search });
   return list(session, input, {
-    stream: streamOfBucket(name(input, 'bucket')),
+    stream,
     subjects: subjectOfKey({ bucket, key: isFilter ? filter(input, 'key') : '>' }),
     search,
     searchedSubject,
@@ -43,29 +47,57 @@ export async function readKeys(session: UserSession, input: ActionInput): Promis
     // The whole name finds a deleted key too, for the sake of its history.
     isListed: ({ subject, hdrs = '' }) =>
       subject === searchedSubject || !isDeletion(atob(hdrs).match(/^[^:\r\n]+(?=:)/gm) ?? []),
+    show: shown,
   });
 }
 
-/** A mirror has the subjects of its origin, unless a transform gives it its own. Without a leader this read fails,
- * whereas one replica would answer a request for the subjects, perhaps with none. */
-async function bucketInSubjects(session: UserSession, input: ActionInput): Promise<string> {
+/**
+ * Returns the bucket that the stream's subjects name. A mirror has those of the first origin in its chain, unless a
+ * transform gives it its own. Without a leader this read fails, whereas one replica would answer a request for the
+ * subjects, perhaps with none.
+ */
+async function bucketInSubjects(
+  stored: StoredMessages,
+  input: ActionInput,
+  subjectsOf: (bucket: string) => string,
+): Promise<string> {
   const bucket = name(input, 'bucket');
-  const stored = new StoredMessages(session, streamOfBucket(bucket));
-  const own = await stored.get({ last_by_subj: subjectOfKey({ bucket, key: '>' }) });
-  return own === undefined && text(input, 'origin') !== '' ? name(input, 'origin') : bucket;
+  const own = await stored.get({ last_by_subj: subjectsOf(bucket) });
+  if (own !== undefined || input['isMirror'] !== true) return bucket;
+  return (await stored.get({ last_by_subj: subjectsOf('*') }))?.subject.split('.')[1] ?? bucket;
 }
 
-export function readObjects(session: UserSession, input: ActionInput): Promise<EntryPage> {
-  const [bucket, search] = [name(input, 'bucket'), text(input, 'search')];
-  const prefix = `$O.${bucket}.M.`;
+export async function readObjects(session: UserSession, input: ActionInput): Promise<EntryPage> {
+  const [stream, search] = [`OBJ_${name(input, 'bucket')}`, text(input, 'search')];
+  const stored = new StoredMessages(session, stream);
+  const prefix = `$O.${await bucketInSubjects(stored, input, (bucket) => `$O.${bucket}.M.>`)}.M.`;
+  const subjectIn = (encoding: BufferEncoding): string =>
+    prefix + Buffer.from(search, encoding).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+  const isLatin1 = /^[ -\xff]+$/.test(search) && (await stored.get({ last_by_subj: subjectIn('utf8') })) === undefined;
   return list(session, input, {
-    stream: `OBJ_${bucket}`,
+    stream,
     subjects: `${prefix}>`,
     search,
-    searchedSubject: prefix + Buffer.from(search).toString('base64').replaceAll('+', '-').replaceAll('/', '_'),
-    nameOf: (subject) => Buffer.from(subject.slice(prefix.length), 'base64url').toString(),
+    searchedSubject: subjectIn(isLatin1 ? 'latin1' : 'utf8'),
+    nameOf: (subject) => objectName(subject.slice(prefix.length)),
     isListed: ({ data = '' }) => parseObject(Buffer.from(data, 'base64'))?.['deleted'] !== true,
+    show: shownObject,
   });
+}
+
+/** The JavaScript client writes a name into its subject in Latin-1, and the others in UTF-8. */
+function objectName(token: string): string {
+  const bytes = Buffer.from(token, 'base64url');
+  return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+}
+
+/** A description that was cut would be no JSON. So a long one loses the fields that can have any length. */
+function shownObject(message: ApiMessage): ShownMessage {
+  const whole = shown(message);
+  const info = whole.data === message.data ? undefined : parseObject(Buffer.from(message.data ?? '', 'base64'));
+  if (info === undefined) return whole;
+  const rest = JSON.stringify({ ...info, description: undefined, metadata: undefined, headers: undefined });
+  return { ...shown({ ...message, data: Buffer.from(rest).toString('base64') }), bytes: whole.bytes };
 }
 
 async function list(session: UserSession, input: ActionInput, listing: Listing): Promise<EntryPage> {
@@ -73,18 +105,23 @@ async function list(session: UserSession, input: ActionInput, listing: Listing):
   const [from, after] = [sequence(input, 'from'), text(input, 'after')];
   const subjects = from === 0 ? await sortableSubjects(session, listing) : undefined;
   if (subjects === undefined) return newestFirst(stored, listing, from);
-  const search = listing.search.toLowerCase();
+  const folded = (words: string): string => words.normalize().toLowerCase();
+  const search = folded(listing.search);
+  // Two subjects can stand for the same name, and a page may end between them.
+  const placeOf = (subject: string): string => `${listing.nameOf(subject)}\0${subject}`;
+  const lastShown = after === '' ? '' : placeOf(after);
   const entries = subjects
-    .map((subject) => ({ subject, name: listing.nameOf(subject) }))
-    .filter((entry) => entry.name > after && entry.name.toLowerCase().includes(search))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
+    .filter((subject) => folded(listing.nameOf(subject)).includes(search))
+    .map((subject) => ({ subject, place: placeOf(subject) }))
+    .filter(({ place }) => place > lastShown)
+    .sort((a, b) => (a.place < b.place ? -1 : 1));
   const messages: ShownMessage[] = [];
   for (const [at, entry] of entries.entries()) {
     const last = await stored.get({ last_by_subj: entry.subject });
-    if (last !== undefined && listing.isListed(last)) messages.push(shown(last));
+    if (last !== undefined && listing.isListed(last)) messages.push(listing.show(last));
     const unread = entries.length - at - 1;
     if (unread > 0 && (messages.length === MAX_MESSAGES || at + 1 === MAX_SCANNED))
-      return { messages, next: entry.name, unread };
+      return { messages, next: entry.subject, unread };
   }
   return { messages, unread: 0 };
 }
@@ -106,6 +143,11 @@ function newestFirst(stored: StoredMessages, listing: Listing, from: number): Pr
   if (!isValidSubject(subjects)) return Promise.resolve({ messages: [] });
   const test = async (message: ApiMessage): Promise<boolean> =>
     listing.isListed(message) && (await stored.get({ last_by_subj: message.subject }))?.seq === message.seq;
-  const settings = { count: MAX_MESSAGES, step: -1, only: { test, maxScanned: MAX_SCANNED } } as const;
+  const settings = {
+    count: MAX_MESSAGES,
+    step: -1,
+    show: listing.show,
+    only: { test, maxScanned: MAX_SCANNED },
+  } as const;
   return pageOf(stored.newestFirst(subjects, from || Infinity), settings);
 }

@@ -83,18 +83,19 @@ export interface PageSettings {
   readonly count: number;
   /** 1 if the messages come oldest first, -1 if newest first. */
   readonly step: 1 | -1;
+  readonly show?: (message: ApiMessage) => ShownMessage;
   /** Shows only the messages that pass `test`. The page ends after `maxScanned` messages, even if it is not full. */
   readonly only?: { readonly test: (message: ApiMessage) => boolean | Promise<boolean>; readonly maxScanned: number };
 }
 
 export async function pageOf(
   source: AsyncIterable<ApiMessage>,
-  { count, step, only }: PageSettings,
+  { count, step, only, show = shown }: PageSettings,
 ): Promise<MessagePage> {
   const messages: ShownMessage[] = [];
   let scanned = 0;
   for await (const message of source) {
-    if (only === undefined || (await only.test(message))) messages.push(shown(message));
+    if (only === undefined || (await only.test(message))) messages.push(show(message));
     if (messages.length < count && ++scanned !== only?.maxScanned) continue;
     const next = message.seq + step;
     return next > 0 ? { messages, next } : { messages };
