@@ -128,6 +128,7 @@ function pauseAfter(tookMs: number): number {
 }
 
 addEventListener('hashchange', () => {
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
   open();
   scrollTo(0, 0);
   // The link that was followed has left the page.

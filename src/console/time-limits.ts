@@ -8,6 +8,8 @@ export const MAX_REFRESH_PAUSE_MS = 15_000;
 export const WORKERS_REFRESH_MS = 3 * REFRESH_MS;
 /** Counting subjects costs the leader more than the other figures do. */
 export const SUBJECTS_REFRESH_MS = 15_000;
+/** Streams for dead letters are seldom created. */
+export const HOLDERS_REFRESH_MS = 3 * REFRESH_MS;
 /** The addresses of the other servers' consoles seldom change. */
 export const SERVERS_REFRESH_MS = MINUTE_MS;
 /** A reload of the server's configuration may change the permissions of a login. */

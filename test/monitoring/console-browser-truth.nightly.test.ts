@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { connect, RetentionPolicy } from 'nats';
 import type { Page, Route } from 'playwright-core';
+import { SUBJECTS_REFRESH_MS } from '../../src/console/time-limits.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answer, button, item, openDialog, scene, sees, takeJob, WORKER } from './console-stage.ts';
+import { answer, button, follow, item, openDialog, scene, sees, shows, takeJob, WORKER } from './console-stage.ts';
 
 const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
 
@@ -191,4 +192,43 @@ scene('connections are sorted by the rates that they show, and found by their ad
     clearInterval(ticking);
     await Promise.all([before.close(), now.close()]);
   }
+});
+
+scene("subjects follow a purge, and a key's history follows a put", async ({ page, js, jsm, visit }) => {
+  await jsm.streams.add({ name: 'SWEPT' });
+  await js.publish('SWEPT');
+  await (await js.views.kv('followed', { history: 5 })).put('theme', 'light');
+  await visit('streams/$G/SWEPT');
+  await sees(page, '1 of 1 subject');
+  await openDialog(page, page, 'Purge …');
+  await answer(page, 'Delete messages', { 'Name of the stream': 'SWEPT' });
+  await shows(page, 'Messages', '0');
+  // The subjects would be counted again after a while in any case.
+  await page.getByText('No subjects').waitFor({ timeout: SUBJECTS_REFRESH_MS / 2 });
+
+  await visit('buckets/$G/followed');
+  await item(page, 'light').locator('summary').click();
+  await openDialog(page, page, 'Put a key …');
+  await answer(page, 'Put', { Key: 'theme', Value: 'dark' });
+  await item(page.getByRole('region', { name: 'History' }), 'dark').waitFor();
+});
+
+scene('dead letters are found in a new stream, and going back closes a dialog', async (s) => {
+  const { page, client, js, jsm, visit } = s;
+  const holder = { subjects: ['gone.>'], metadata: { 'millrace.accept_dead_letters': 'true' } };
+  await jsm.streams.add({ name: 'GONE_OLD', ...holder });
+  await jsm.streams.add({ name: 'MOVED' });
+  await jsm.consumers.add('MOVED', { ...WORKER, metadata: { 'millrace.dead_letter': 'gone' } });
+  await visit('consumers/$G/MOVED/w');
+  await sees(page, 'No dead letters.');
+  await jsm.streams.update('GONE_OLD', { subjects: ['elsewhere'] });
+  await jsm.streams.add({ name: 'GONE_NEW', ...holder });
+  await js.publish('MOVED', 'hopeless');
+  await takeJob(client, 'MOVED', '+TERM');
+  await item(page.getByRole('region', { name: 'Dead letters' }), 'hopeless').waitFor();
+
+  await follow(page, 'GONE_NEW');
+  await openDialog(page, page, 'Purge …');
+  await page.goBack();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
 });

@@ -78,10 +78,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
-    const edit = async (): Promise<void> => {
-      await putKey(name, { key, value: editableText(message), revision: message.seq });
-      list.reset();
-    };
+    const edit = (): Promise<void> => putKey(name, { key, value: editableText(message), revision: message.seq });
     return messageItem(name, message, {
       title: key,
       note: operationOf(message) !== 'PUT' && chip('deleted'),

@@ -10,6 +10,7 @@ import { messageItem } from '../parts/message-view.ts';
 import { fromBase64, headerLines } from '../parts/payload.ts';
 import { api } from '../parts/rights.ts';
 import { askAndAct, change, mayChange, request } from '../parts/server.ts';
+import { HOLDERS_REFRESH_MS } from '../time-limits.ts';
 import type { ConsumerPart } from './consumer-parts.ts';
 import { findStream } from './streams.ts';
 
@@ -22,17 +23,23 @@ export function deadLettersPart(name: ConsumerName): ConsumerPart {
   const gate = new LoginGate({ ...name, subject: 'dead letters' }, lists);
   const part = section('Dead letters', problem, gate.element);
   part.hidden = true;
-  let holders: readonly Holder[] = [];
-  /** The streams are looked up again when the prefix changes, and while there is none. */
+  let holders = new Map<string, Holder>();
   let knownPrefix: string | undefined;
+  let searchedMs = -Infinity;
   const load = async (prefix: string): Promise<void> => {
-    if (prefix !== knownPrefix || holders.length === 0) {
-      holders = (await request('deadLetterStreams', name)).names.map((holder) => new Holder(name, holder));
+    if (prefix !== knownPrefix || holders.size === 0 || performance.now() - searchedMs >= HOLDERS_REFRESH_MS) {
+      const { names } = await request('deadLetterStreams', name);
+      const isSame = prefix === knownPrefix && names.join() === [...holders.keys()].join();
+      holders = new Map(names.map((holder) => [holder, holders.get(holder) ?? new Holder(name, holder)]));
+      searchedMs = performance.now();
       knownPrefix = prefix;
       const none = element('p', { class: 'warn' }, `No stream has the subjects ${prefix}.>`);
-      lists.replaceChildren(...(holders.length === 0 ? [none] : holders.map((holder) => holder.element)));
+      if (!isSame)
+        lists.replaceChildren(
+          ...(holders.size === 0 ? [none] : Array.from(holders.values(), (holder) => holder.element)),
+        );
     }
-    await Promise.all(holders.map((holder) => holder.refresh()));
+    await Promise.all(Array.from(holders.values(), (holder) => holder.refresh()));
   };
   return {
     element: part,
@@ -130,7 +137,6 @@ class Holder {
           rest = next === undefined ? undefined : { from: next, upTo };
           if (rest !== undefined) notify(`Sent ${countOf(total, 'dead letter')} so far …`);
         }
-        this.#list.reset();
         if (firstProblem !== undefined)
           throw new Error(`Sent ${total} back, and ${left} can't go back, such as ${firstProblem}`);
         if (total === 0) return 'Nothing was sent back: no such dead letter is left';

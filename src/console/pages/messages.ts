@@ -22,11 +22,11 @@ export function messagesPage(name: StreamName, wantedSeq: string): Page {
     before: moment.value === '' ? undefined : new Date(Date.parse(moment.value) + 1000).toISOString(),
   });
   let search = readSearch();
-  const list: MessageList = new MessageList({
+  const list = new MessageList({
     load: (upTo) => request('latestMessages', { ...name, ...search, upTo: upTo ?? search.upTo, count: PAGE_SIZE }),
     render: (message) => {
       const mayDelete = mayChange(name.account, api(`STREAM.MSG.DELETE.${name.stream}`));
-      const remove = mayDelete && button('Delete …', () => deleteMessage(name, message, list), 'danger');
+      const remove = mayDelete && button('Delete …', () => deleteMessage(name, message), 'danger');
       const item = messageItem(name, message, { buttons: [remove] });
       item.open = message.seq === search.upTo;
       return item;
@@ -58,7 +58,7 @@ export function messagesPage(name: StreamName, wantedSeq: string): Page {
   };
 }
 
-function deleteMessage(name: StreamName, { seq, subject, time }: ShownMessage, list: MessageList): Promise<void> {
+function deleteMessage(name: StreamName, { seq, subject, time }: ShownMessage): Promise<void> {
   return askAndAct({
     title: 'Delete this message?',
     text: `Message ${seq} of ${name.stream} in ${name.account}, on ${subject}, is gone for all consumers.`,
@@ -67,7 +67,6 @@ function deleteMessage(name: StreamName, { seq, subject, time }: ShownMessage, l
     isDangerous: true,
     submit: async () => {
       await change('deleteMessage', { ...name, seq, time });
-      list.reset();
       return `Message ${seq} is deleted`;
     },
   });

@@ -22,13 +22,28 @@ import {
 import { bytes, countOf, exact, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { api, savingConsumer } from '../parts/rights.ts';
-import { act, askAndAct, change, CHANGED, loginHint, may, mayChange, offer, request, view } from '../parts/server.ts';
+import {
+  act,
+  askAndAct,
+  change,
+  changeCount,
+  CHANGED,
+  loginHint,
+  may,
+  mayChange,
+  offer,
+  request,
+  view,
+} from '../parts/server.ts';
 import { CONSUMER_SETTINGS, editsBetween, STREAM_SETTINGS } from '../parts/settings.ts';
 import { Table } from '../parts/table.ts';
 import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
 import { ConsumerTable } from './consumers.ts';
 import { publishButton } from './publishing.ts';
 import { findStream } from './streams.ts';
+
+/** So many subjects are counted again whenever the stream has changed. */
+const FEW_SUBJECTS = 1000;
 
 export function streamPage(name: StreamName): Page {
   const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];
@@ -77,7 +92,7 @@ export function streamPage(name: StreamName): Page {
       update(facts, ...factItems(factsOf(row, info)));
       update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
       consumers.show(listed);
-      await subjects.refresh();
+      await subjects.refresh(row, info);
     },
     close: () => {
       charts.close();
@@ -124,8 +139,9 @@ function buttonsOf(name: StreamName, { replicas }: StreamRow, info: () => Stream
   ];
 }
 
-function subjectsPart(name: StreamName): Pick<Page, 'element' | 'refresh'> {
+function subjectsPart(name: StreamName) {
   let loadedMs = -Infinity;
+  let loadedVersion = '';
   const filter = input({ placeholder: 'all; wildcards * and >' });
   const table = new Table<SubjectsPage['subjects'][number]>({
     keyOf: ({ subject }) => subject,
@@ -143,15 +159,21 @@ function subjectsPart(name: StreamName): Pick<Page, 'element' | 'refresh'> {
     searchForm(search, labelled('Filter', filter)),
     table.element,
   );
-  const load = async (): Promise<void> => {
-    if (performance.now() - loadedMs < SUBJECTS_REFRESH_MS) return;
+  const load = async ({ lastSeq = 0, messages = 0 }: StreamRow, info: StreamInfo | undefined): Promise<void> => {
+    const isCheap = (info?.state.num_subjects ?? 0) <= FEW_SUBJECTS;
+    const version = `${changeCount()} ${isCheap ? `${lastSeq} ${messages}` : ''}`;
+    if (version === loadedVersion && performance.now() - loadedMs < SUBJECTS_REFRESH_MS) return;
     const subject = filter.value.trim();
     const { subjects, total, isRanked } = await request('subjects', { ...name, subject });
     if (subject === filter.value.trim()) loadedMs = performance.now();
+    loadedVersion = version;
     const order = isRanked ? 'most messages first' : 'too many to rank: narrow the filter';
     table.show(subjects, total === 0 ? 'No subjects' : `${subjects.length} of ${countOf(total, 'subject')}, ${order}`);
   };
-  return { element: gate.element, refresh: () => gate.refresh(load) };
+  return {
+    element: gate.element,
+    refresh: (row: StreamRow, info: StreamInfo | undefined) => gate.refresh(() => load(row, info)),
+  };
 }
 
 function editStream(name: StreamName, config: Config): Promise<void> {

@@ -2,7 +2,7 @@
 import type { EntryPage, ShownMessage, StreamRow } from '../shapes.ts';
 import { button, element, update } from './elements.ts';
 import { countOf } from './format.ts';
-import { act } from './server.ts';
+import { act, changeCount } from './server.ts';
 
 export const PAGE_SIZE = 25;
 
@@ -30,6 +30,9 @@ export class MessageList {
   /** The state of the stream that the list shows. Undefined: the list must be loaded. */
   #version: string | undefined;
   #hasFailed = false;
+  /** Whether the stream has changed while the list is held. */
+  #isBehind = false;
+  #changes = changeCount();
   /** Counts the calls of `reset`, after which answers to earlier requests are stale. */
   #resets = 0;
 
@@ -55,8 +58,13 @@ export class MessageList {
   async follow(stream: StreamRow | undefined): Promise<void> {
     this.element.hidden = stream === undefined;
     if (stream === undefined) throw new Error('There is no such stream.');
+    // The user expects to see an own change, even while reading.
+    if (this.#changes !== changeCount()) this.reset();
+    this.#changes = changeCount();
     const { lastSeq = 0, messages = 0, leader, origins } = stream;
     const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined} ${origins.length}`, this.#resets];
+    this.#isBehind = version !== this.#version;
+    this.#showStatus();
     if ((version === this.#version && !this.#hasFailed) || this.#isHeld()) return;
     const page = await this.#settings.load(undefined).catch((error: unknown) => {
       this.#hasFailed = true;
@@ -69,6 +77,7 @@ export class MessageList {
     this.#items = new Map();
     this.#hasOlderPages = false;
     this.#version = version;
+    this.#isBehind = false;
     this.#add(page, kept);
   }
 
@@ -92,10 +101,16 @@ export class MessageList {
   }
 
   #add({ messages, next, unread }: EntryPage, kept: ReadonlyMap<string, HTMLDetailsElement>): void {
+    // The new value of a key that the user has opened is opened too.
+    const named = this.#settings.noun === undefined ? [] : [...kept.values()];
+    const opened = new Set(named.filter(({ open }) => open).map(({ dataset }) => dataset['subject']));
     for (const message of messages) {
       // A rescued stream may give a sequence to another message.
       const key = `${message.seq} ${message.time}`;
-      this.#items.set(key, kept.get(key) ?? this.#settings.render(message));
+      const item = kept.get(key) ?? this.#settings.render(message);
+      item.dataset['subject'] = message.subject;
+      item.open ||= opened.has(message.subject);
+      this.#items.set(key, item);
     }
     this.#next = next;
     this.#unread = unread;
@@ -120,7 +135,8 @@ export class MessageList {
 
   readonly #showStatus = (): void => {
     const isHeld = this.#isHeld();
-    const state = isHeld ? 'Paused while you read' : 'Live';
+    const paused = `Paused while you read${this.#isBehind ? ', and out of date' : ''}`;
+    const state = isHeld ? paused : 'Live';
     update(this.#status, this.#hasFailed ? 'Not up to date' : `${state}, ${this.#order()}`);
     update(this.#older, this.#unread === undefined ? 'Load older' : 'Load more');
     this.#resume.hidden = !isHeld;

@@ -34,6 +34,7 @@ export interface Needs {
 /** The credentials stay in the storage of this tab, so they outlast a reload, but neither the tab nor a logout. */
 const LOGIN_KEY = 'millrace-login';
 let login = storedLogin();
+let changes = 0;
 let rightsAskedMs = -Infinity;
 let allowed = { messages: false, actions: false };
 
@@ -82,6 +83,11 @@ export async function refreshRights(): Promise<void> {
   rightsAskedMs = performance.now();
   const identity = await request('login', {}).catch(() => undefined);
   if (identity !== undefined && login === former) setLogin({ ...former, ...identity });
+}
+
+/** Grows with each change that the user has tried. A part that seldom reloads must then do so at once. */
+export function changeCount(): number {
+  return changes;
 }
 
 /** Undefined: no user is logged in. */
@@ -150,6 +156,8 @@ export async function change<Name extends keyof Answers>(
   } catch (error) {
     if (!(error instanceof InDoubt)) throw error;
     throw new Error(`${error.message}. This may or may not have been done. ${advice}`, { cause: error });
+  } finally {
+    changes++;
   }
 }
 
@@ -172,13 +180,14 @@ export async function askAndAct(
   },
 ): Promise<void> {
   if (login === undefined && !(await logIn())) return;
+  const { hash } = location;
   const refusal = question.needs && (await request('permitted', question.needs).then(() => undefined, messageOf));
   if (refusal !== undefined) {
     notify(refusal, 'bad');
     return;
   }
-  // A second click may have come while the server was asked.
-  if (document.querySelector('dialog[open]') !== null) return;
+  // While the server was asked, the user may have left the page, or clicked again.
+  if (location.hash !== hash || document.querySelector('dialog[open]') !== null) return;
   const submit = async (consent: string): Promise<void> => {
     notify(await question.submit(consent));
   };
