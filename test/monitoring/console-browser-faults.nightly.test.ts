@@ -1,13 +1,13 @@
 /** The web console in a browser, while servers die, freeze and restart. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
+import { connect, RetentionPolicy, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
 import type { Page } from 'playwright-core';
 import { needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { CONFIG, follow, logIn, sees, withPage, WORKER } from './console-stage.ts';
+import { answer, button, CONFIG, follow, logIn, openDialog, sees, takeJob, withPage, WORKER } from './console-stage.ts';
 
 interface Drill {
   readonly page: Page;
@@ -104,4 +104,53 @@ drill("a frozen server turns grey, and a connection's page never shows another c
   } finally {
     await Promise.all(later.map((each) => each.close()));
   }
+});
+
+/**
+ * Submits the open dialog while the leader is frozen, which then dies with the request. Repeats that for as long as the
+ * page says that the outcome is unknown, or that nothing was done. Resolves with the notice.
+ */
+async function submitThroughDeath({ page, servers }: Drill, leader: string, confirm: string): Promise<string> {
+  const victim = servers.byName(leader);
+  process.kill(victim.pid!, 'SIGSTOP');
+  await Promise.all([page.waitForRequest(/\/do\/(save|redrive)/), answer(page, confirm)]);
+  await victim.kill('SIGKILL');
+  const [dialog, notice] = [page.getByRole('dialog'), page.locator('#notice span')];
+  const outcome = async (): Promise<string | undefined> => {
+    if ((await dialog.count()) === 0) return notice.innerText();
+    if ((await page.locator('dialog button.primary:enabled').count()) === 0) return undefined;
+    assert.match(await page.getByRole('alert').innerText(), /may or may not have been done|does not answer/);
+    await answer(page, confirm);
+    return undefined;
+  };
+  return waitFor('the notice', outcome, 120_000);
+}
+
+drill('a save and a redrive end well if their leader dies', 3, async (d) => {
+  const { page, servers, client, js, jsm, visit } = d;
+  const accepting = { 'millrace.accept_dead_letters': 'true' };
+  await jsm.streams.add({ name: 'JOBS', retention: RetentionPolicy.Workqueue, num_replicas: 3 });
+  await jsm.streams.add({ name: 'DEAD', subjects: ['dead.>'], metadata: accepting, num_replicas: 3 });
+  await jsm.consumers.add('JOBS', { ...WORKER, metadata: { 'millrace.dead_letter': 'dead' } });
+  const count = async (stream: string): Promise<number> => (await jsm.streams.info(stream)).state.messages;
+  for (let job = 0; job < 20; job++) {
+    await js.publish('JOBS', `job ${job}`);
+    await takeJob(client, 'JOBS', '+TERM');
+  }
+  await waitFor('the dead letters', async () => (await count('DEAD')) === 20 && (await count('JOBS')) === 0);
+
+  const first = await leadElsewhere(d, 'JOBS');
+  await visit('consumers/$G/JOBS/w');
+  await openDialog(page, page, 'Edit …');
+  await page.getByLabel('Ack wait').fill('5m');
+  assert.match(await submitThroughDeath(d, first, 'Save'), /^w (is changed|stays as it was)$/);
+  assert.equal((await jsm.consumers.info('JOBS', 'w')).config.ack_wait, 300e9);
+  servers.byName(first).start();
+  await servers.byName(first).ready();
+
+  const second = await leadElsewhere(d, 'JOBS');
+  await button(page, 'Close').click();
+  await openDialog(page, page, 'Send all back …');
+  assert.match(await submitThroughDeath(d, second, 'Send back'), /^Sent \d+ dead letters? back|^Nothing was sent/);
+  assert.deepEqual([await count('JOBS'), await count('DEAD')], [20, 0]);
 });

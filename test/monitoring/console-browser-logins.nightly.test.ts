@@ -1,12 +1,18 @@
 /** The web console in a browser with each kind of login, and behind a proxy. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { connect } from 'nats';
+import { decode, encodeAuthorizationResponse, encodeUser, type AuthorizationRequest } from '@nats-io/jwt';
+import { createAccount, fromPublic } from '@nats-io/nkeys';
+import { connect, type Msg } from 'nats';
 import type { Page } from 'playwright-core';
 import { needsChromium } from '../harness/browser.ts';
+import { createTestUser, TestOperator } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { withServers, type Servers } from '../harness/server-process.ts';
-import { answer, button, logIn, sees, withPage, WORKER } from './console-stage.ts';
+import { answer, button, follow, item, logIn, openDialog, sees, withPage, WORKER } from './console-stage.ts';
 
 function withOwnServer(config: string, body: (page: Page, servers: Servers, address: string) => Promise<void>) {
   return withPage(({ page }) =>
@@ -56,6 +62,107 @@ test('a login is offered only what it may do', { skip: needsChromium }, () =>
       await page.goto(`${address}#/consumers/APP/S/w`);
       await page.getByRole('heading', { name: 'w', exact: true }).waitFor();
       assert.deepEqual(await offers(page), ofConsumer);
+    }
+  }),
+);
+
+/** Begins on the list of streams, after a login. */
+async function createAndRead(page: Page): Promise<void> {
+  await openDialog(page, page, 'New stream …');
+  await answer(page, 'Create', { Name: 'MINE' });
+  await follow(page, 'MINE');
+  await follow(page, 'Look into messages');
+  await page.getByRole('heading', { name: 'Messages', exact: true }).waitFor();
+  await openDialog(page, page, 'Publish …');
+  await answer(page, 'Publish', { Subject: 'MINE', Payload: 'hello' });
+  await item(page, 'hello').waitFor();
+}
+
+const NO_DELETING = { pub: { allow: [], deny: ['$JS.API.STREAM.DELETE.>'] } };
+
+async function checkNoDeleting(page: Page): Promise<void> {
+  await follow(page, 'MINE');
+  await button(page, 'Purge …').waitFor();
+  assert.equal(await button(page, 'Delete …').count(), 0);
+}
+
+test(
+  'a bearer JWT logs in with its permissions, and one that needs its key does not',
+  { skip: needsChromium },
+  async () => {
+    const [operator, account] = [new TestOperator(), createAccount()];
+    const config = await operator.config({ [account.getPublicKey()]: await operator.account('APP', account) });
+    await withOwnServer(config, async (page, _servers, address) => {
+      await page.goto(`${address}#/streams`);
+      await button(page, 'Log in').click();
+      await answer(page, 'Log in', { 'or a token': (await createTestUser(account)).jwt });
+      await sees(page.getByRole('alert'), 'is wrong');
+      const { jwt } = await createTestUser(account, { bearer_token: true, ...NO_DELETING });
+      await answer(page, 'Log in', { 'or a token': jwt });
+      await button(page, 'Log out').waitFor();
+      await createAndRead(page);
+      await checkNoDeleting(page);
+    });
+  },
+);
+
+test('a callout service decides the login, and its absence logs nobody out', { skip: needsChromium }, async () => {
+  const issuer = createAccount();
+  const config = `accounts { AUTH { users: [{ user: auth, password: auth }] }, APP { jetstream: enabled } }
+    authorization { timeout: 5, auth_callout { issuer: ${issuer.getPublicKey()}, auth_users: [auth], account: AUTH } }`;
+  const decide = async (message: Msg): Promise<void> => {
+    const asked = decode<AuthorizationRequest>(message.string()).nats as AuthorizationRequest;
+    const user = fromPublic(asked.user_nkey);
+    const jwt = await encodeUser('joe', user, issuer, NO_DELETING, { aud: 'APP' });
+    const verdict = asked.connect_opts.pass === 'secret' ? { jwt } : { error: 'no way' };
+    message.respond(await encodeAuthorizationResponse(user, fromPublic(asked.server_id.id), issuer, verdict, {}));
+  };
+  await withOwnServer(config, async (page, servers, address) => {
+    const service = await connect({ servers: servers.urls, user: 'auth', pass: 'auth' });
+    try {
+      const serving = service.subscribe('$SYS.REQ.USER.AUTH', { callback: (_, message) => void decide(message) });
+      await service.flush();
+      await page.goto(`${address}#/streams`);
+      await button(page, 'Log in').click();
+      await answer(page, 'Log in', { User: 'joe', Password: 'guess' });
+      await sees(page.getByRole('alert'), 'is wrong');
+      await answer(page, 'Log in', { Password: 'secret' });
+      await sees(page, 'joe in APP');
+      await createAndRead(page);
+      await checkNoDeleting(page);
+      await serving.drain();
+      await button(page, 'Purge …').click();
+      await sees(page.locator('#notice'), "The login can't be checked now");
+      await button(page, 'Log out').waitFor();
+    } finally {
+      await service.close();
+    }
+  });
+});
+
+test('the console works below a path of a proxy, whose error is no refusal', { skip: needsChromium }, () =>
+  withOwnServer('authorization { user: ops, password: secret }', async (page, servers) => {
+    const proxy = createServer((incoming, outgoing) => {
+      const { url = '', method, headers } = incoming;
+      const path = url.startsWith('/ops/nats/') ? url.slice('/ops/nats'.length) : '/outside';
+      const target = { host: '127.0.0.1', port: servers.first.monitorPort, path, method, headers };
+      const forwarded = request(target, (response) => {
+        if (!path.endsWith('/purgeStream')) response.pipe(outgoing.writeHead(response.statusCode!, response.headers));
+        else outgoing.writeHead(504).end('<h1>Gateway Time-out</h1>');
+      });
+      incoming.pipe(forwarded.on('error', () => outgoing.destroy()));
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    try {
+      await page.goto(`http://localhost:${(proxy.address() as AddressInfo).port}/ops/nats/console#/streams`);
+      await logIn(page, 'ops');
+      await createAndRead(page);
+      await follow(page, 'MINE');
+      await openDialog(page, page, 'Purge …');
+      await answer(page, 'Delete messages', { 'Name of the stream': 'MINE' });
+      await sees(page.getByRole('alert'), 'status 504. This may or may not have been done');
+    } finally {
+      proxy.close().closeAllConnections();
     }
   }),
 );
