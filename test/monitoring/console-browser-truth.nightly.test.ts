@@ -47,13 +47,17 @@ scene('a reset beyond the last message, and a narrower filter, warn first', asyn
   await openDialog(page, page, 'Edit …');
   await answer(page, 'Save', { 'Filter subject': 'skip.b' });
   await warns(page, 'only the former filter matched');
-  await answer(page, 'Cancel');
+  await insist(page, 'Save');
+  await waitFor('the removal', async () => (await jsm.streams.info('SKIP')).state.messages === 0);
+  await js.publish('skip.b');
   await openDialog(page, page, 'Reset …');
   await answer(page, 'Reset', { 'First sequence': '100' });
   await warns(page, 'skip 1 unfinished message, and all new ones before 100');
   assert.equal((await jsm.consumers.info('SKIP', 'w')).num_pending, 1);
   await insist(page, 'Reset');
   await sees(page, 'w continues with message 100');
+  await js.publish('skip.b');
+  assert.equal((await jsm.consumers.info('SKIP', 'w')).num_pending, 0);
 });
 
 scene("a new value overwrites a client's newer one only after a warning", async ({ page, js, visit }) => {
