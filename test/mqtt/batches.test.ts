@@ -1,14 +1,11 @@
 /** Tests that a device has only one write under way to a stream, so that a failing leader can't lose just the first. */
 import assert from 'node:assert/strict';
 import { StreamIngest } from '../../src/jetstream/publish/stream-ingest.ts';
-import { StreamLink } from '../../src/mqtt/store/stream-link.ts';
 import { faulty, sound, withFaulty } from '../sim/faulty.ts';
 import { scenario } from '../sim/scenario.ts';
-import { MQTT_PORT } from '../sim/world.ts';
 import { connect, LASTING, type Probe } from './probe.ts';
 
 const capture = sound(StreamIngest, 'capture');
-const send = sound(StreamLink, 'send');
 
 /** Publishes so many messages in one write, and expects their acknowledgements in order. */
 async function burst(device: Probe, count: number): Promise<void> {
@@ -34,24 +31,4 @@ scenario('a read that fills a submission continues only when that is stored', { 
   });
   await withFaulty(watching, () => burst(device, 9000));
   assert.deepEqual([submissions.length > 1, overlaps], [true, 0]);
-});
-
-const HUB = { nodes: 1, mqtt: '', jetstream: 'domain: hub', settings: 'leafnodes { port: 7422, compression: off }' };
-const SITE = `leafnodes { remotes: [{ url: "nats://app:secret@192.0.2.1:7422", compression: off }] }
-  mqtt { listen: "192.0.2.50:${MQTT_PORT}", js_domain: hub }`;
-
-scenario("a device's messages cross a leaf link one at a time", HUB, async (stage) => {
-  const node = stage.world.addOutsider('site', '192.0.2.50', SITE);
-  node.start();
-  await stage.world.sleep(4000);
-  const device = await connect(stage, 'device', { node });
-  const sentMs: number[] = [];
-  const watching = faulty(StreamLink, {
-    send(request, awaiting) {
-      send.call(this, request, awaiting);
-      if (request.keepsOrder === true) sentMs.push(stage.world.nowMs);
-    },
-  });
-  await withFaulty(watching, () => burst(device, 5));
-  assert.equal(new Set(sentMs).size, 5);
 });

@@ -3,8 +3,8 @@
  *
  * The publishes of QoS 1 and 2 from one read form a batch, and the next batch waits until that is acknowledged. So
  * acknowledgements keep their order, and a message that a failing leader loses is never overtaken by a later batch.
- * A batch ends early with the message that fills a stream's submission or crosses a leaf link, so that a leader loses
- * all of it or nothing. Where messages leave later, as retained ones do, `Request.keepsOrder` prevents overtaking.
+ * A batch ends early with the message that fills a stream's submission, so that a leader loses all of it or nothing.
+ * Where messages leave later, as retained ones do, `Request.keepsOrder` prevents overtaking.
  */
 import { fromByteString } from '../../base/text/byte-string.ts';
 import { copyBytes } from '../../base/bytes/byte-writing.ts';

@@ -277,7 +277,7 @@ export class StreamLink implements InPlaceReceiver, Flushable {
       pending.wasTaken = stream.capture(message, request.publisher ?? this.account.ownPublisher, request.keepsOrder);
     else pending.wasTaken = this.#context.router.path.publish(this.#source, message);
     pending.stream = request.keepsOrder === true ? stream : undefined;
-    if (request.keepsOrder === true && stream?.isCollecting !== true) pending.awaiting.hasLeft = true;
+    if (pending.stream?.isCollecting === false) pending.awaiting.hasLeft = true;
     pending.submission = pending.stream?.latestSubmission ?? 0;
     if (stream === undefined && !isCall && !(pending.wasTaken && this.#isRemote)) this.onUnheard?.();
     return stream !== undefined;
