@@ -34,6 +34,12 @@ test('a node that does not speak this protocol, and sends no code, is too old', 
   assert.match(message, /stop all nodes/);
 });
 
+test('a node that refuses the password without a code may run 0.11.0, and is expected to call', () => {
+  const { code, awaitsCall, message } = uncodedFailure("the cluster's user or password is wrong");
+  assert.deepEqual([code, awaitsCall], ['misconfigured', true]);
+  assert.match(message, /add this node to its routes/);
+});
+
 test('a refusal with a code of a later version decides nothing, whatever its text says', () => {
   const later = encode(millrace.Refusal, { code: 99 as never, message: INVITATION.message });
   assert.equal(decodeFailure(later)?.code, 'other');
