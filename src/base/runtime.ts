@@ -47,6 +47,8 @@ export interface Runtime {
   readonly real?: Runtime;
   /** Defined if a test can hold back the time of streams and consumers: by how much it has done so. See `elapsedMs`. */
   heldMs?(): number;
+  /** Defined if the machine can be suspended: how much of the last `monotonicMs` it has spent that way. */
+  suspendedMs?(): number;
   /** Defined if the machine counts it. */
   usage?(): ProcessUsage;
 }
@@ -55,6 +57,11 @@ export interface Runtime {
 export function elapsedMs(runtime: Runtime): number {
   const heldMs = runtime.heldMs?.() ?? 0;
   return runtime.monotonicMs() - heldMs;
+}
+
+/** Like `elapsedMs`, without the time in which the machine was suspended. */
+export function awakeMs(runtime: Runtime): number {
+  return elapsedMs(runtime) - (runtime.suspendedMs?.() ?? 0);
 }
 
 /** The runtime for times that come from outside and don't move when a test skips time, such as a login's expiry. */
@@ -126,19 +133,19 @@ const UPTIME_ERROR_MS = 20;
 class BootClock {
   #systemAheadMs = Date.now() - performance.now();
   #uptimeAheadMs = uptime() * 1000 - performance.now();
-  #suspendedMs = 0;
+  suspendedMs = 0;
 
   nowMs(): number {
     const nowMs = performance.now();
     const movedMs = Date.now() - nowMs - this.#systemAheadMs;
-    if (Math.abs(movedMs) <= UPTIME_ERROR_MS) return nowMs + this.#suspendedMs;
+    if (Math.abs(movedMs) <= UPTIME_ERROR_MS) return nowMs + this.suspendedMs;
     const uptimeAheadMs = uptime() * 1000 - performance.now();
     // A suspend moves both. The uptime alone may leap, if a container has its own and that can't always be read.
     const suspendedMs = Math.min(movedMs, uptimeAheadMs - this.#uptimeAheadMs);
-    if (suspendedMs > UPTIME_ERROR_MS) this.#suspendedMs += suspendedMs;
+    if (suspendedMs > UPTIME_ERROR_MS) this.suspendedMs += suspendedMs;
     this.#systemAheadMs += movedMs;
     this.#uptimeAheadMs = uptimeAheadMs;
-    return nowMs + this.#suspendedMs;
+    return nowMs + this.suspendedMs;
   }
 }
 
@@ -176,6 +183,10 @@ class SystemTimer implements Timer {
 export class SystemRuntime implements Runtime {
   monotonicMs(): number {
     return bootClock?.nowMs() ?? performance.now();
+  }
+
+  suspendedMs(): number {
+    return bootClock?.suspendedMs ?? 0;
   }
 
   wallUs(): TimestampUs {

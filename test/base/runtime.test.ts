@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { test } from 'node:test';
 import { SystemRuntime } from '../../src/base/runtime.ts';
+import { NodeClock } from '../../src/base/time/node-clock.ts';
 
 const HOUR_MS = 3_600_000;
 const ON_LINUX = { skip: process.platform !== 'linux' && 'only Linux leaves a suspend out' };
@@ -21,4 +22,5 @@ test('the monotonic clock counts the time by which both the system clock and the
     return Math.round((runtime.monotonicMs() - beforeMs) / HOUR_MS);
   };
   assert.deepEqual([counted(5, 0), counted(-9, 0), counted(2, 2), counted(7, 3), counted(1, 900)], [0, 0, 2, 3, 1]);
+  assert.equal(Math.round(new NodeClock(runtime).suspendedMs() / HOUR_MS), 6);
 });

@@ -143,6 +143,27 @@ test('an unused consumer is deleted after its inactive_threshold, but not while 
   assert.deepEqual(summary(sent).at(-1), '$JS.EVENT.ADVISORY.CONSUMER.DELETED.S.C');
 });
 
+test('a suspend of the machine does not count towards the inactive_threshold', async () => {
+  const group = await groupWith({ inactiveThresholdMs: 5000 });
+  await group.run(3000);
+  group.pull({ batch: 1, expires: 100_000_000 });
+  await group.run(200);
+  group.leader.runtime.suspend(3_600_000);
+  await group.run(4000);
+  assert.deepEqual(group.consumers.registry.names(), ['C']);
+  await group.run(2500);
+  assert.deepEqual(group.consumers.registry.names(), []);
+});
+
+test('a pull request expires in time after a suspend in which an earlier deadline has passed', async () => {
+  const group = await groupWith({ ackWaitMs: 60_000 }, 1);
+  group.pull({ batch: 1 });
+  await group.run(100);
+  group.leader.runtime.suspend(3_600_000);
+  group.pull({ batch: 2, expires: 1_000_000_000 });
+  assert.match(summary(await group.run(1100)).join(), /408/);
+});
+
 test('the inactive_threshold of a paused consumer counts from the end of its pause', async () => {
   const group = await groupWith({ inactiveThresholdMs: 1000 }, 1);
   await group.settle(group.consumers.pause('C', (group.leader.runtime.wallUs() + 5e6) as TimestampUs));

@@ -166,6 +166,7 @@ export class SimulatedRuntime implements Runtime {
   readonly #rate: number;
   #alive = true;
   #stalledUntilMs = 0;
+  #suspendedMs = 0;
   /** Error of the wall clock. */
   wallOffsetUs = 0;
   /**
@@ -189,6 +190,12 @@ export class SimulatedRuntime implements Runtime {
     this.#stalledUntilMs = this.#time.nowMs + durationMs;
   }
 
+  /** Moves both clocks ahead but not the timers, as a suspend of the machine does. Other machines see no time pass. */
+  suspend(durationMs: number): void {
+    this.#suspendedMs += durationMs;
+    this.wallOffsetUs += durationMs * 1000;
+  }
+
   /** Runs `task` at once, or after the current pause. */
   whenAwake(task: () => void): void {
     if (!this.#alive) return;
@@ -201,7 +208,11 @@ export class SimulatedRuntime implements Runtime {
   }
 
   monotonicMs(): number {
-    return this.#time.nowMs * this.#rate;
+    return this.#time.nowMs * this.#rate + this.#suspendedMs;
+  }
+
+  suspendedMs(): number {
+    return this.#suspendedMs;
   }
 
   wallUs(): TimestampUs {

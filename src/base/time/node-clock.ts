@@ -117,6 +117,10 @@ export class NodeClock implements Runtime {
     return this.#machine.random();
   }
 
+  suspendedMs(): number {
+    return this.#machine.suspendedMs?.() ?? 0;
+  }
+
   heldMs(): number {
     return this.#machine.heldMs?.() ?? 0;
   }

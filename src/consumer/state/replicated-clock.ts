@@ -3,8 +3,11 @@
  * entries. It follows a monotonic clock, so that neither a jump of the system clock nor different clocks of two leaders
  * make deadlines expire early or never. Time during which all servers were down is added from the system clock: a delay
  * of an hour ends an hour later.
+ *
+ * A suspend of the machine doesn't count. No client could use a consumer meanwhile, so it must not become inactive by
+ * that. And the timer for the deadlines has stopped too: if this clock passed it, later deadlines would wait for it.
  */
-import { elapsedMs, type Runtime } from '../../base/runtime.ts';
+import { awakeMs, type Runtime } from '../../base/runtime.ts';
 import { US_PER_MS } from '../../base/time/units.ts';
 import { FAR_AHEAD_MS } from '../time-limits.ts';
 
@@ -28,7 +31,7 @@ export class ReplicatedClock {
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
     this.#zeroUs = runtime.wallUs();
-    this.#monotonicAtBaseMs = elapsedMs(runtime);
+    this.#monotonicAtBaseMs = awakeMs(runtime);
   }
 
   /**
@@ -36,7 +39,7 @@ export class ReplicatedClock {
    * applied.
    */
   nowMs(): number {
-    return this.#baseMs + Math.max(0, Math.floor(elapsedMs(this.#runtime) - this.#monotonicAtBaseMs));
+    return this.#baseMs + Math.max(0, Math.floor(awakeMs(this.#runtime) - this.#monotonicAtBaseMs));
   }
 
   /**
@@ -67,6 +70,6 @@ export class ReplicatedClock {
 
   #set(ms: number): void {
     this.#baseMs = ms;
-    this.#monotonicAtBaseMs = elapsedMs(this.#runtime);
+    this.#monotonicAtBaseMs = awakeMs(this.#runtime);
   }
 }
