@@ -1,7 +1,11 @@
 /** Tests what houses and fleets do to a broker: frozen nodes, full stores, silent workers, many filters, and bridges. */
 import assert from 'node:assert/strict';
+import { shortHash } from '../../src/base/text/short-hash.ts';
+import { StoreError } from '../../src/mqtt/store/store-error.ts';
+import { StreamLink } from '../../src/mqtt/store/stream-link.ts';
 import { THIRD_TIER } from '../harness/seeds.ts';
-import { streamInfo } from '../sim/clients/jetstream.ts';
+import { api, streamInfo } from '../sim/clients/jetstream.ts';
+import { faulty, sound, withFaulty } from '../sim/faulty.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -299,12 +303,12 @@ scenario(
 // ---- many filters -------------------------------------------------------------------------------------------------
 
 scenario(
-  'a session has 12,000 filters of QoS 1, gets their retained messages, and resumes',
+  'a session has 9,000 filters of QoS 1, gets their retained messages, is refused too many, and resumes',
   { ...ONE, ...THIRD_TIER },
   async (stage) => {
     const topicOf = (number: number): string => `house/room${number >> 4}/sensor/value${number}/state`;
     const sensor = await connect(stage, 'sensor');
-    for (const number of range(1200)) sensor.send(topicOf(10 * number), '21', { retain: true });
+    for (const number of range(900)) sensor.send(topicOf(10 * number), '21', { retain: true });
     await sensor.publish('house/room0/sensor/other/state', 'x', { qos: 1, retain: true });
     const app = await connect(stage, 'app', LASTING);
     const packets = range(24).map((packet) =>
@@ -317,13 +321,65 @@ scenario(
     app.wire.write(Buffer.concat(packets));
     for (const packet of range(24)) {
       const { messageId, granted } = await app.next('suback');
-      assert.deepEqual([messageId, new Set(granted as number[])], [packet + 1, new Set([1])]);
+      const expected = packet < 18 ? [1] : packet === 18 ? [1, 0x97] : [0x97];
+      assert.deepEqual([messageId, new Set(granted as number[])], [packet + 1, new Set(expected)]);
     }
-    assert.equal(new Set(await app.messages()).size, 1200);
+    assert.equal(new Set(await app.messages()).size, 900);
+    assert.deepEqual([await app.subscribe({ more: 0 }), await app.subscribe({ 'more/+/#': 1 })], [[0], [0x97]]);
     await app.disconnect();
-    for (const topic of ['house/room0/sensor/other/state', topicOf(11_999)])
+    for (const topic of ['house/room0/sensor/other/state', topicOf(11_999), topicOf(8999)])
       await sensor.publish(topic, '22', { qos: 1 });
-    assert.deepEqual(await (await connect(stage, 'app', LASTING)).messages(), [`${topicOf(11_999)}=22 q1`]);
+    assert.deepEqual(await (await connect(stage, 'app', LASTING)).messages(), [`${topicOf(8999)}=22 q1`]);
+  },
+);
+
+const filtersOf = (count: number): Record<string, 1> =>
+  Object.fromEntries(range(count).map((at) => [`device/${at}/set`, 1]));
+
+async function queued({ operator }: Stage): Promise<number | undefined> {
+  return (await streamInfo(operator.admin, '$MQTT_msgs'))?.state.messages;
+}
+
+scenario('the queue of a session with 1,200 filters holds only what they match', ONE, async (stage) => {
+  const app = await connect(stage, 'app', LASTING);
+  assert.deepEqual(new Set(await app.subscribe({ ...filtersOf(1200), '+/0/+': 1, '+/+/get': 1 })), new Set([1]));
+  await app.disconnect();
+  const sender = await connect(stage, 'sender');
+  for (const topic of ['device/7/set', 'device/foreign/set']) await sender.publish(topic, 'x', { qos: 1 });
+  assert.equal(await queued(stage), 1);
+  assert.deepEqual(await (await connect(stage, 'app', LASTING)).messages(), ['device/7/set=x q1']);
+});
+
+const call = sound(StreamLink, 'call');
+/** As on a node with little memory. */
+const REFUSES_MANY_FILTERS = faulty(StreamLink, {
+  call<T>(name: string, body?: { config?: { filter_subjects?: string[] } }, headers?: Buffer): Promise<T> {
+    if ((body?.config?.filter_subjects?.length ?? 0) <= 1000) return call.call(this, name, body, headers) as Promise<T>;
+    return Promise.reject(new StoreError(10023, 'insufficient resources'));
+  },
+});
+
+scenario(
+  'a session with more filters than a consumer can get now still resumes and unsubscribes',
+  ONE,
+  async (stage) => {
+    const { admin } = stage.operator;
+    const sender = await connect(stage, 'sender');
+    const first = await connect(stage, 'app', LASTING);
+    await first.subscribe(filtersOf(1200));
+    await first.disconnect();
+    await sender.publish('device/7/set', 'x', { qos: 1 });
+    await withFaulty(REFUSES_MANY_FILTERS, async () => {
+      // Another window needs a change of the consumer.
+      const app = await connect(stage, 'app', { ...LASTING, properties: { ...LASTING.properties, receiveMaximum: 5 } });
+      assert.deepEqual(await app.messages(), ['device/7/set=x q1']);
+      assert.deepEqual([await app.unsubscribe('device/0/set'), await app.subscribe({ more: 1 })], [[0], [0x97]]);
+      await app.disconnect();
+      await api(admin, `CONSUMER.DELETE.$MQTT_msgs.mqtt_${shortHash('app')}`);
+      const last = await connect(stage, 'app', LASTING);
+      for (const topic of ['more', 'device/8/set']) await sender.publish(topic, 'y', { qos: 1 });
+      assert.deepEqual(await last.messages(), ['device/8/set=y q1']);
+    });
   },
 );
 

@@ -10,7 +10,7 @@ import type { JsonValue } from '../text/json.ts';
 import type { TimestampUs } from '../brand.ts';
 
 /** Larger requests are refused without being parsed: configurations are small, whatever `max_payload` allows. */
-const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
+export const MAX_REQUEST_BYTES = 4 * 1024 * 1024;
 
 /** Longest subject in a request: four times what a client can publish to with the default `max_control_line`. */
 const MAX_SUBJECT_BYTES = 16 * 1024;

@@ -18,8 +18,10 @@ import {
   type Qos,
   REASON,
   storedMatches,
+  MAX_STORED_TOKENS,
   storedShares,
   storedSubjects,
+  storedTokens,
 } from '../core/index.ts';
 import type { MqttAccount } from '../account.ts';
 import type { BrokerContext } from '../context.ts';
@@ -176,12 +178,15 @@ export class LiveSession implements IntakeSession {
     const capacity = this.#capacityBeside(before);
     const start = this.claim.record.hasConsumer ? NOT_YET : 0;
     const wantRetained: Filter[] = [];
+    let tokensLeft = before.reduce((left, filter) => left - storedTokens(filter), MAX_STORED_TOKENS);
     const reasons = requests.map((request) => {
       const former = byText.get(request.filter);
       const filter = this.#granted(request, former !== undefined && isStored(former) ? former.afterSeq : start);
       if (typeof filter === 'number') return filter;
-      if (former === undefined && !capacity.take(filter))
+      const tokens = storedTokens(filter) - storedTokens(former);
+      if (tokens > Math.max(0, tokensLeft) || (former === undefined && !capacity.take(filter)))
         return this.#refuse('Subscription Limit', filter.filter, REASON.quotaExceeded);
+      tokensLeft -= tokens;
       if (former === undefined || !hasSameSettings(former, filter)) byText.set(filter.filter, filter);
       const isWanted = request.sendRetained === 'always' || (request.sendRetained === 'ifNew' && former === undefined);
       if (isWanted && filter.group === undefined) wantRetained.push(filter);

@@ -48,7 +48,7 @@ export {
   type TopicMessage,
 } from './session/filters.ts';
 export { LiveOrder, fingerprintOf } from './session/live-order.ts';
-export { storedSubjects } from './session/stored-subjects.ts';
+export { MAX_STORED_TOKENS, storedSubjects, storedTokens } from './session/stored-subjects.ts';
 export { NEW_OUTBOX, Outbox, type OutboxEffects, type OutboxState, type SavedFlight } from './session/outbox.ts';
 export {
   type Absence,

@@ -3,13 +3,14 @@
  */
 import { IF_DESCRIPTION_HEADER } from '../../base/api/call-conditions.ts';
 import { withHeader } from '../../base/headers/header-block.ts';
+import { SubjectTrie } from '../../base/matching/subject-trie.ts';
 import { randomToken } from '../../base/text/random-token.ts';
 import { NO_BYTES } from '../../protocol/index.ts';
 import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../core/index.ts';
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
 import { MAX_REPEAT_MS } from '../time-limits.ts';
-import { API_CODE, tolerating } from './store-error.ts';
+import { API_CODE, asStoreError, tolerating } from './store-error.ts';
 import { DELIVER_PREFIX, MESSAGES, type Streams } from './streams.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 
@@ -17,6 +18,8 @@ import { NS_PER_MS } from '../../base/time/units.ts';
 const ENDLESS_ATTEMPTS = 2 ** 31 - 1;
 /** The highest value of `millrace.max_delayed`. */
 const MAX_DELAYED = 1_000_000;
+/** Any node can give a consumer this many filters. */
+const FEW_FILTERS = 1000;
 export const SHARE_QUEUE = 'members';
 
 interface ConsumerConfig extends Readonly<Record<string, unknown>> {
@@ -75,7 +78,7 @@ export class Consumers {
 
   /** Creates or updates the consumer of a session. `window`: most messages in flight. @throws {StoreError} */
   putSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
-    return this.#put(this.#sessionConfig(record, window));
+    return this.#putOrKeep(this.#sessionConfig(record, window), { mayWiden: false });
   }
 
   /** Like `putSession` for a consumer that is probably in order, which then costs no write. @throws {StoreError} */
@@ -83,7 +86,28 @@ export class Consumers {
     const config = this.#sessionConfig(record, window);
     const info = await this.info(config.durable_name);
     const fits = ([name, value]: [string, unknown]): boolean => String(info?.config[name]) === String(value);
-    return info !== undefined && Object.entries(config).every(fits) ? info : this.#put(config);
+    return info !== undefined && Object.entries(config).every(fits)
+      ? info
+      : this.#putOrKeep(config, { mayWiden: true });
+  }
+
+  /**
+   * A session may have more filters than a consumer can get now, because memory is short or an earlier version has
+   * granted them. It must still resume and unsubscribe. So it keeps a consumer that covers them, or with `mayWiden` gets
+   * one for everything. It drops the messages that it didn't ask for.
+   */
+  async #putOrKeep(config: ConsumerConfig, { mayWiden }: { readonly mayWiden: boolean }): Promise<ConsumerInfo> {
+    const filters = config.filter_subjects!;
+    try {
+      return await this.#put(config);
+    } catch (error) {
+      if (filters.length <= FEW_FILTERS || asStoreError(error).isPassing) throw error;
+      const info = await this.info(config.durable_name);
+      const present = new SubjectTrie(info?.config.filter_subjects?.map((filter) => [filter, filter] as const));
+      if (filters.every((filter) => present.including(filter).length > 0)) return info!;
+      if (!mayWiden) throw error;
+      return this.#put({ ...config, filter_subjects: [`${MESSAGE_PREFIX}>`] });
+    }
   }
 
   #sessionConfig({ key, filters, startSeq, expiryS }: SessionRecord, window: number): ConsumerConfig {

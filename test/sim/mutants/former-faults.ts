@@ -62,6 +62,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, false)',
   ],
   [
+    "the consumer of an MQTT session with many filters takes other devices' messages",
+    'mqtt/store/consumers.ts',
+    'this.#config(key, storedSubjects(filters)',
+    "this.#config(key, mutant(ID, false, filters.length > 1000) ? ['>'] : storedSubjects(filters)",
+  ],
+  [
     'a retained value stays although a full store has refused its successor',
     'mqtt/store/retained.ts',
     'by.isUnrefusable &&',

@@ -1,36 +1,27 @@
-/**
- * Chooses the filter subjects of an MQTT session's consumer. A consumer can't have thousands, so a session with that
- * many subscriptions gets fewer and wider filters.
- */
+/** Chooses the filter subjects of an MQTT session's consumer, and says how many of them one consumer can take. */
+import { MAX_REQUEST_BYTES, MAX_TOKENS } from '../../../base/api/api-decoder.ts';
 import { widestSubjects } from '../message/topics.ts';
 import { type Filter, isStored } from './filters.ts';
 
-/** Up to this number, a consumer's filters may overlap in part. */
-const MAX_SUBJECTS = 1000;
-/** Filters that still differ after this many levels have become wildcards are replaced by one for everything. */
-const MAX_WILDCARDS = 8;
+/** What the filters of a session may have together. The rest of a request is for the consumer's other settings. */
+export const MAX_STORED_TOKENS = MAX_TOKENS - 100;
+/** The stream's prefix, with the quotes and the comma of JSON. */
+const PREFIX = { tokens: 2, bytes: 16 };
 
 const known = new WeakMap<readonly Filter[], string[]>();
 
 /** Without the stream's prefix. Empty: the session needs no consumer. */
 export function storedSubjects(filters: readonly Filter[]): string[] {
-  const subjects = known.get(filters) ?? widestSubjects(few(filters.filter(isStored).flatMap((each) => each.subjects)));
-  if (filters.length > MAX_SUBJECTS) known.set(filters, subjects);
-  return subjects;
+  return known.getOrInsertComputed(filters, () =>
+    widestSubjects(filters.filter(isStored).flatMap((each) => each.subjects)),
+  );
 }
 
-/** Makes the level with the most different names a wildcard, then the next one, until few subjects are left. */
-function few(subjects: string[]): string[] {
-  if (subjects.length <= MAX_SUBJECTS) return subjects;
-  let split = subjects.map((subject) => subject.split('.'));
-  const names: Set<string>[] = [];
-  for (const tokens of split) for (const [level, token] of tokens.entries()) (names[level] ??= new Set()).add(token);
-  const levels = [...names.keys()].sort((a, b) => names[b]!.size - names[a]!.size);
-  for (const level of levels.slice(0, MAX_WILDCARDS)) {
-    for (const tokens of split) if ((tokens[level] ?? '>') !== '>') tokens[level] = '*';
-    const distinct = new Map(split.map((tokens) => [tokens.join('.'), tokens]));
-    if (distinct.size <= MAX_SUBJECTS) return [...distinct.keys()];
-    split = [...distinct.values()];
-  }
-  return ['>'];
+/** The filter's part of the request for its session's consumer. Long tokens count as several. */
+export function storedTokens(filter: Filter | undefined): number {
+  if (filter === undefined || !isStored(filter)) return 0;
+  return filter.subjects.reduce((sum, subject) => {
+    const bytes = Buffer.byteLength(JSON.stringify(subject)) + PREFIX.bytes;
+    return sum + Math.max(subject.split('.').length + PREFIX.tokens, (bytes * MAX_TOKENS) / MAX_REQUEST_BYTES);
+  }, 0);
 }
