@@ -145,13 +145,13 @@ test('an unused consumer is deleted after its inactive_threshold, but not while 
 
 test('a suspend of the machine does not count towards the inactive_threshold', async () => {
   const group = await groupWith({ inactiveThresholdMs: 5000 });
-  await group.run(3000);
-  group.pull({ batch: 1, expires: 100_000_000 });
+  group.pull({ batch: 1, expires: 1_000_000_000 });
   await group.run(200);
+  group.outlet.leave('inbox');
   group.leader.runtime.suspend(3_600_000);
   await group.run(4000);
   assert.deepEqual(group.consumers.registry.names(), ['C']);
-  await group.run(2500);
+  await group.run(3500);
   assert.deepEqual(group.consumers.registry.names(), []);
 });
 
