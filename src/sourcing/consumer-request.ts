@@ -6,21 +6,15 @@ import { apiError, type ApiError } from '../base/api/api-errors.ts';
 import type { Seq, TimestampUs } from '../base/brand.ts';
 import { IF_CREATED_HEADER } from '../base/api/call-conditions.ts';
 import { parseObject } from '../base/text/json-fields.ts';
-import { shortHash } from '../base/text/short-hash.ts';
 import { isLiteralSubject } from '../base/matching/subjects.ts';
 import { formatAsSent } from '../base/time/go-time.ts';
 import { formatRfc3339 } from '../base/time/rfc3339.ts';
 import { NS_PER_MS } from '../base/time/units.ts';
-import { indexName, type StreamSource } from '../stream/index.ts';
+import type { StreamSource } from '../stream/index.ts';
 import { copiedLines, readOriginFacts, type Copied, type OriginFacts } from './history-headers.ts';
 import { filtersOf, type OriginKind, type Downstream } from './origin.ts';
 import { ACK_WAIT_MS, INACTIVE_MS, ORIGIN_HEARTBEAT_MS } from './time-limits.ts';
 
-/**
- * The key in a consumer's metadata that stands for a copy: its site, its names, and what it takes from the origin. The
- * copy on a server that replaces another has the same value (api/consumers/replaced-copy.ts).
- */
-export const COPY_KEY = '_millrace.copy';
 const API_PREFIX = '$JS.API';
 const REQUIRED_LEVEL = { mirror: 4, source: 5 } as const;
 const NO_BYTES = Buffer.alloc(0);
@@ -67,7 +61,7 @@ export function createRequest(options: CreateOptions): ConsumerRequest {
     num_replicas: 0,
     direct: true,
     ...(sourcing && { sourcing: true }),
-    metadata: metadataOf(options),
+    metadata: metadataOf(kind, options.downstream),
   };
   const only = filters.length === 1 ? `.${name}.${filters[0]!}` : sourcing ? '' : `.${name}`;
   return {
@@ -127,15 +121,12 @@ function filterMembers(filters: readonly string[]): object {
   return filters.length === 1 ? { filter_subject: filters[0] } : { filter_subjects: filters };
 }
 
-function metadataOf({ kind, source, downstream }: CreateOptions): Readonly<Record<string, string>> {
-  const { stream, account, domain, site } = downstream;
-  const copy = [domain, site, account, stream, kind, indexName(source), source.optStartSeq, source.optStartTimeUs];
+function metadataOf(kind: OriginKind, { stream, account, domain }: Downstream): Readonly<Record<string, string>> {
   const prefix = kind === 'mirror' ? '_nats.mirror' : '_nats.src';
   return {
     [`${prefix}.acc`]: account,
     [`${prefix}.stream`]: stream,
     ...(domain !== '' && { [`${prefix}.domain`]: domain }),
-    ...(site !== undefined && !isLocal(source, downstream) && { [COPY_KEY]: shortHash(JSON.stringify(copy)) }),
   };
 }
 

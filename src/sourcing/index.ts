@@ -2,4 +2,3 @@
 export type * from './types.ts';
 export { StreamSourcing } from './stream-sourcing.ts';
 export { asksForIdentity, originHeaders, readCopied, type Copied } from './history-headers.ts';
-export { COPY_KEY } from './consumer-request.ts';

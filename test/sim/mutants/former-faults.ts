@@ -154,18 +154,6 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, true)',
   ],
   [
-    'a new copy ends the consumer of a connected one with the same names',
-    'api/consumers/replaced-copy.ts',
-    '!pushBound',
-    'mutant(ID, $&, true)',
-  ],
-  [
-    'a replaced edge leaves its consumer behind',
-    'api/consumers/replaced-copy.ts',
-    'copy === undefined',
-    'mutant(ID, $&, true)',
-  ],
-  [
     'a get finds a message whose purge has begun',
     'stream/stream-reads.ts',
     'isBeingPurged(this.replica.state, seq)',

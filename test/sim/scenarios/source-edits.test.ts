@@ -157,60 +157,27 @@ scenario('leaf nodes with one configuration have a consumer each at a queue', { 
   assert.equal((await consumersOfA(stage.operator.admin)).length, 2);
 });
 
-for (const [kind, retention] of [
-  ['source', 'interest'],
-  ['mirror', 'workqueue'],
-] as const) {
-  scenario(
-    `the ${kind} of an edge that replaces another continues at its ${retention} origin`,
-    { nodes: 1, ...HUB },
-    async (stage) => {
-      const { world, operator } = stage;
-      await createStream(stage, 'A', { ...ORIGIN, retention });
-      // An interest stream keeps the handled messages for this one.
-      const others = retention === 'interest' ? 1 : 0;
-      if (others > 0)
-        await api(operator.admin, 'CONSUMER.CREATE.A.C', {
-          stream_name: 'A',
-          config: { durable_name: 'C', ack_policy: 'explicit' },
-        });
-      const config = kind === 'mirror' ? { mirror: originIn('hub', 'A') } : { sources: [originIn('hub', 'A')] };
-      const edge = startEdge(world, 'west');
-      const far = stage.client('west', { node: edge, stays: true });
-      await createStream(stage, 'T', config, far);
-      await publish(stage);
-      await publish(stage, 'A.1');
-      edge.kill();
-      edge.replaceDisk();
-      await publish(stage, 'A.2');
-      edge.start();
-      await createStream(stage, 'T', config, far);
-      await publish(stage, 'A.3');
-      await assertHolds(stage, 'A.2 A.3', far);
-      assert.equal((await consumersOfA(operator.admin)).length, 1 + others);
-    },
-  );
-}
-
-scenario('edges with the same name keep a consumer each if they meet at a hub', { nodes: 3, ...HUB }, async (stage) => {
-  const { world, operator } = stage;
-  await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' });
-  const edges = (['west', 'east'] as const).map((name, at) =>
-    startEdge(world, name, 'server_name: twin', [world.nodes[at]!], 'edge'),
-  );
-  const clients = edges.map((node) => stage.client(node.name, { node, stays: true }));
-  for (const client of clients) {
-    await createStream(stage, 'T', { sources: [originIn('hub', 'A')] }, client);
+scenario(
+  'an offline edge misses nothing when one with the same names is set up',
+  { nodes: 3, ...HUB },
+  async (stage) => {
+    const { world } = stage;
+    await createStream(stage, 'A', { ...ORIGIN, retention: 'interest' });
+    const edges = (['west', 'east'] as const).map((name, at) =>
+      startEdge(world, name, 'server_name: twin', [world.nodes[at]!], 'edge'),
+    );
+    const [west, east] = edges.map((node) => stage.client(node.name, { node, stays: true }));
+    await createStream(stage, 'T', { sources: [originIn('hub', 'A')] }, west);
     await publish(stage);
-  }
-  edges[0]!.kill();
-  await restart(stage, [edges[1]!]);
-  await publish(stage, 'A.1', 'A.2');
-  edges[0]!.start();
-  await world.sleep(SETTLED_MS);
-  for (const client of clients) await assertHolds(stage, 'A.1 A.2', client);
-  assert.equal((await consumersOfA(operator.admin)).length, 2);
-});
+    edges[0]!.kill();
+    await publish(stage, 'A.1');
+    await createStream(stage, 'T', { sources: [originIn('hub', 'A')] }, east);
+    await publish(stage, 'A.2');
+    edges[0]!.start();
+    await world.sleep(SETTLED_MS);
+    await assertHolds(stage, 'A.1 A.2', west);
+  },
+);
 
 /** Version 0.10 named a consumer by the stream and its account alone, and by the source if two have the same name. */
 const NAMES_OF_0_10 = faulty(ConsumerNames, {
