@@ -9,6 +9,8 @@ import type { Ancestor, CopyEnd, Gap, StreamConfig } from '../stream/index.ts';
 const IDENTITY = 'Nats-Stream-Identity';
 /** In a mirror's request: `<last sequence> <sequence of its newest message> <time of that, in microseconds>`. */
 const MIRROR_END = 'Millrace-Mirror-End';
+/** In a mirror's request: the sequence from which it has every message up to its end. */
+const WHOLE_FROM = 'Millrace-Mirror-Whole-From';
 /** In the request of a source that was restored without a lineage: when it last copied, in microseconds. */
 const COPIED_AT = 'Millrace-Copied-At';
 /** In a source's request: `<position> <sequence of its checkpoint> <time of that, in microseconds>`. */
@@ -30,6 +32,8 @@ export interface Copied {
   readonly identity: string;
   /** Only for a mirror. */
   readonly end?: CopyEnd | undefined;
+  /** Only for a mirror. See `WHOLE_FROM`. */
+  readonly wholeFrom?: number | undefined;
   /** Only for a source. See `copiedBeforeBackupUs`. */
   readonly beforeBackupUs?: number | undefined;
   /** Only for a source that has a checkpoint. */
@@ -48,9 +52,10 @@ export interface OriginFacts {
   readonly resumeAfter?: number | undefined;
 }
 
-export function copiedLines({ identity, end, beforeBackupUs, sourceEnd, gaps = [] }: Copied): string {
+export function copiedLines({ identity, end, wholeFrom, beforeBackupUs, sourceEnd, gaps = [] }: Copied): string {
   return `${IDENTITY}: ${identity}\r\n${lines({
     [MIRROR_END]: endText(end),
+    [WHOLE_FROM]: wholeFrom,
     [COPIED_AT]: beforeBackupUs,
     [SOURCE_END]: endText(sourceEnd),
     [GAPS]: gaps.map((gap) => gap.join('-')).join(' '),
@@ -75,9 +80,11 @@ export function asksForIdentity(headers: Buffer): boolean {
 
 export function readCopied(headers: Buffer): Copied {
   const timeUs = parseWholeNumber(headerValue(headers, COPIED_AT) ?? '');
+  const wholeFrom = parseWholeNumber(headerValue(headers, WHOLE_FROM) ?? '');
   return {
     identity: headerValue(headers, IDENTITY) ?? '',
     end: readEnd(headerValue(headers, MIRROR_END)),
+    wholeFrom: wholeFrom > 0 ? wholeFrom : undefined,
     beforeBackupUs: timeUs > 0 ? timeUs : undefined,
     sourceEnd: readEnd(headerValue(headers, SOURCE_END)),
     gaps: readPairs(headerValue(headers, GAPS), /^(\d{1,16})-(\d{1,16})$/).map(([first, last]) => [

@@ -379,14 +379,15 @@ scenario('a mirror goes on after a crash has given its queue a new identity', { 
   await createStream(stage, 'A', { ...ORIGIN, retention: 'workqueue', persist_mode: 'async' });
   await createStream(stage, 'T', { mirror: originIn('hub', 'A') }, far);
   await publish(stage);
-  await operator.admin.request('A.1', 'A.1');
-  // The mirror has it, but has not confirmed it.
+  for (const subject of ['A.1', 'A.2']) await operator.admin.request(subject, subject);
+  // The mirror has confirmed neither, and can't show that it has had the first.
   await world.sleep(100);
-  assert.deepEqual([await storedPayloads(far, 'T'), await storedPayloads(operator.admin, 'A')], [['A.1'], ['A.1']]);
+  await api(far, 'STREAM.MSG.DELETE.T', { seq: 1 });
+  assert.deepEqual(await storedPayloads(operator.admin, 'A'), ['A.1', 'A.2']);
   await restart(stage, world.nodes);
   await publish(stage);
-  await publish(stage, 'A.2');
-  await assertHolds(stage, 'A.1 A.2', far);
+  await publish(stage, 'A.3');
+  await assertHolds(stage, 'A.2 A.3', far);
 });
 
 scenario('a restored copy goes on with its consumer at another site', { nodes: 1, ...HUB }, async (stage) => {
@@ -463,6 +464,32 @@ scenario(
     await world.sleep(SETTLED_MS);
     assert.match(JSON.stringify(await streamInfo(far, 'T')), /has stopped/);
     assert.deepEqual(await storedPayloads(operator.admin, 'A'), ['A.2', 'A.3', 'A.4']);
+  },
+);
+
+scenario(
+  'a mirror that has all it had not confirmed goes on after a restore of its queue',
+  { nodes: 1, ...HUB },
+  async (stage) => {
+    const { world, operator } = stage;
+    const edge = startEdge(world, 'west');
+    const far = stage.client('west', { node: edge, stays: true });
+    const shop = new Shop(stage);
+    await shop.create({ A: { ...ORIGIN, retention: 'interest' } });
+    await createStream(stage, 'T', { mirror: originIn('hub', 'A') }, far);
+    await publish(stage);
+    await operator.admin.request('A.1', 'A.1');
+    await world.sleep(100);
+    assert.deepEqual(await storedPayloads(far, 'T'), ['A.1']);
+    edge.kill();
+    await publish(stage, 'A.2');
+    assert.deepEqual(await storedPayloads(operator.admin, 'A'), ['A.1', 'A.2']);
+    await shop.run('stream backup A DIR --consumers');
+    await shop.lose('A');
+    await shop.run('stream restore DIR');
+    edge.start();
+    await publish(stage, 'A.3');
+    await assertHolds(stage, 'A.1 A.2 A.3', far);
   },
 );
 
