@@ -20,7 +20,7 @@ import {
 const TIME_BYTES = 8;
 const FIRST_SEQ_BYTES = 8;
 /** A wider gap between two sequences ends the batch: the next one starts after the gap. */
-const MAX_GAP = 64;
+export const MAX_GAP = 64;
 const MAX_BATCH_BYTES = 512 * 1024;
 const MAX_BATCH_MESSAGES = 16_384;
 const FIRST_BYTES = 4096;

@@ -7,12 +7,19 @@ import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import { REDRIVE_ID_PREFIX } from '../../base/delivery/dead-letter-headers.ts';
+import { MAX_GAP } from '../entries/sequenced-batch.ts';
 import type { MessageView } from '../messages/message-format.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { ENTRY_BYTES } from './dedupe-window.ts';
 
 /** They are part of one JSON document, which is written and parsed without a pause. Older ones are left out. */
 export const MAX_SAVED_ID_BYTES = 8 * 1024 * 1024;
+/**
+ * A restore fills a narrow gap between two ids with stubs, and begins a new entry after a wide one, while its sender waits
+ * for a single answer. So it spends at most this many stubs on ids, and an entry counts as `STUBS_PER_ENTRY`.
+ */
+const MAX_STUBS = 512 * 1024;
+const STUBS_PER_ENTRY = 512;
 const REDRIVE_ID = Buffer.from(REDRIVE_ID_PREFIX);
 const NONE = Buffer.alloc(0);
 
@@ -40,14 +47,23 @@ export function* savedIds({ dedupe, store, config }: ReplicatedState): Sliced<Bu
   return ids.subarray(at);
 }
 
-/** Yields each id of a backup with its sequence. Ends at one that is malformed, since the messages matter more. */
+/** Yields the ids of a backup with their sequences, without the oldest ones if they would take too many stubs. */
 export function* readSavedIds(ids: Buffer, lastSeq: number): Generator<readonly [seq: number, id: Buffer], undefined> {
+  let left = soundIds(ids, lastSeq).reduce((sum, { stubs }) => sum + stubs, 0);
+  for (const { seq, start, end, stubs } of soundIds(ids, lastSeq)) {
+    if (left <= MAX_STUBS) yield [seq, ids.subarray(start, end)];
+    left -= stubs;
+  }
+}
+
+/** Ends at an id that is malformed, since the messages matter more. */
+function* soundIds(ids: Buffer, lastSeq: number): Generator<Record<'seq' | 'start' | 'end' | 'stubs', number>> {
   for (let at = 0, before = 0; at + ENTRY_BYTES < ids.length;) {
     const [seq, end] = [ids.readDoubleBE(at), at + ENTRY_BYTES + ids.readUInt16BE(at + 16)];
     const isSound =
       Number.isInteger(seq) && seq > before && seq <= lastSeq && Number.isSafeInteger(ids.readDoubleBE(at + 8));
     if (!isSound || end > ids.length) return;
-    yield [seq, ids.subarray(at, end)];
+    yield { seq, start: at, end, stubs: seq - before > MAX_GAP ? STUBS_PER_ENTRY : seq - before };
     [at, before] = [end, seq];
   }
 }
