@@ -140,12 +140,12 @@ export class DedupeWindow {
     return ENTRY_BYTES + this.#ids.lengthOf(this.#get(ordinal, ID));
   }
 
-  /** Writes an entry as `f64 seq | f64 timeUs | u16 length | id`, and returns its end. */
-  encode(ordinal: number, target: Buffer, at: number): number {
+  /** Writes an entry as `f64 seq | f64 timeUs | u16 length | id`, and returns its end. Adds `laterUs` to its time. */
+  encode(ordinal: number, target: Buffer, at: number, laterUs = 0): number {
     const id = this.#get(ordinal, ID);
     const [start, length] = [this.#ids.startOf(id), this.#ids.lengthOf(id)];
     target.writeDoubleBE(this.#get(ordinal, SEQ), at);
-    target.writeDoubleBE(this.#get(ordinal, TIME_US), at + 8);
+    target.writeDoubleBE(this.#get(ordinal, TIME_US) + laterUs, at + 8);
     target.writeUInt16BE(length, at + 16);
     return copyBytes(target, at + ENTRY_BYTES, this.#ids.segment(id), start, start + length);
   }

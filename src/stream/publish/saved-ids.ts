@@ -38,7 +38,7 @@ export function* savedIds({ dedupe, store, config }: ReplicatedState): Sliced<Bu
       const start = at - dedupe.bytesAt(ordinal);
       if (start < 0) break;
       if (ids === NONE) ids = Buffer.allocUnsafeSlow(MAX_SAVED_ID_BYTES);
-      dedupe.encode(ordinal, ids, start);
+      dedupe.encode(ordinal, ids, start, dedupe.pausedUs);
       if (!startsWith(ids, start + ENTRY_BYTES, at, REDRIVE_ID)) at = start;
     }
     spend(1);
@@ -66,6 +66,11 @@ function* soundIds(ids: Buffer, lastSeq: number): Generator<Record<'seq' | 'star
     yield { seq, start: at, end, stubs: seq - before > MAX_GAP ? STUBS_PER_ENTRY : seq - before };
     [at, before] = [end, seq];
   }
+}
+
+/** Keeps the window in order of time: an id from before a jump of the clock is saved as if it were younger. */
+export function dateNoLaterThan(id: Buffer, timeUs: number): void {
+  id.writeDoubleBE(Math.min(id.readDoubleBE(8), timeUs), 8);
 }
 
 /** Adds the id in a stub to the window, unless it has expired. */

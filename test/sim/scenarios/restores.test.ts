@@ -135,3 +135,20 @@ for (const parts of [1, 2]) {
     },
   );
 }
+
+scenario('a backup keeps the ids of a stream whose clock has once jumped', { nodes: 1 }, async (stage) => {
+  const { world, operator } = stage;
+  const shop = new Shop(stage);
+  await shop.create({ S: { subjects: ['s'], max_msgs: 1 } });
+  const publish = async (id: string): Promise<string> =>
+    (await operator.admin.request('s', id, { headers: { 'Nats-Msg-Id': id } }))!.payload;
+  await publish('before');
+  world.nodes[0]!.setClock(3_600_000);
+  await world.sleep(2000);
+  await publish('removed');
+  await publish('kept');
+  await shop.run('stream backup S DIR');
+  await shop.lose('S');
+  await shop.run('stream restore DIR');
+  assert.match(await publish('removed'), /"duplicate": ?true/);
+});
