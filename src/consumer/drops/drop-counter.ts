@@ -15,10 +15,11 @@ import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import { type Drop, withDrop } from './drop-corrections.ts';
 
+type Subjects = Pick<StreamIndex, 'subjectIdOf' | 'subjectMatches' | 'subjectOf'>;
 type Seqs = readonly number[];
 
 export class DropCounter implements DropListener {
-  readonly #stream: Pick<StreamIndex, 'subjectOf'>;
+  readonly #stream: Subjects;
   readonly #registry: ConsumerRegistry;
   readonly #onDrop: (registration: Registration, drop: Drop) => void;
   /** The messages since the last `settle`: all of them, and by the filtered consumers that they match. */
@@ -26,24 +27,31 @@ export class DropCounter implements DropListener {
   readonly #matching = new Map<readonly Registration[], number[]>();
   /** Every durable consumer has finished the messages below this sequence. Undefined after `settle`. */
   #finishedBelow: number | undefined;
+  /** The durable consumers with filters, each with its messages. Undefined if there are too many to ask each. */
+  #few: { readonly registration: Registration; readonly matching: number[] }[] | undefined;
   #cause: DropCause = 'age';
   #atUs = 0 as TimestampUs;
 
-  constructor(
-    stream: Pick<StreamIndex, 'subjectOf'>,
-    registry: ConsumerRegistry,
-    onDrop: (registration: Registration, drop: Drop) => void,
-  ) {
+  constructor(stream: Subjects, registry: ConsumerRegistry, onDrop: (registration: Registration, drop: Drop) => void) {
     this.#stream = stream;
     this.#registry = registry;
     this.#onDrop = onDrop;
   }
 
   add(seq: Seq, cause: DropCause, atUs: TimestampUs): void {
-    if (seq < (this.#finishedBelow ??= this.#lowestUnfinished())) return;
+    if (seq < (this.#finishedBelow ??= this.#begin())) return;
     this.#seqs.push(seq);
     this.#cause = cause;
     this.#atUs = atUs;
+    if (this.#few === undefined) this.#matchInIndex(seq);
+    else if (this.#few.length > 0) {
+      const id = this.#stream.subjectIdOf(seq);
+      for (const { registration, matching } of this.#few)
+        if (this.#stream.subjectMatches(id, registration.filter!)) matching.push(seq);
+    }
+  }
+
+  #matchInIndex(seq: Seq): void {
     const { index } = this.#registry;
     const subject = index.hasFilters ? this.#stream.subjectOf(seq) : undefined;
     if (subject === undefined) return;
@@ -61,19 +69,22 @@ export class DropCounter implements DropListener {
 
   /** Call it when the state is replaced, which may happen in the middle of an entry. */
   forget(): void {
-    this.#finishedBelow = undefined;
+    this.#finishedBelow = this.#few = undefined;
     if (this.#seqs.length === 0) return;
     this.#seqs = [];
     this.#matching.clear();
   }
 
-  /** With many consumers, asking each would take longer than it saves. */
-  #lowestUnfinished(): number {
+  /** Returns the value for `#finishedBelow`. With many consumers, asking each would take longer than it saves. */
+  #begin(): number {
     if (this.#registry.size > FEW_CONSUMERS) return 0;
     let lowest = Infinity;
-    for (const { replicated } of this.#registry.registrations()) {
-      if (isDurable(replicated))
-        lowest = Math.min(lowest, replicated.deliveredStreamSeq + 1, lowestTracked(replicated));
+    this.#few = [];
+    for (const registration of this.#registry.registrations()) {
+      const { replicated, filter } = registration;
+      if (!isDurable(replicated)) continue;
+      lowest = Math.min(lowest, replicated.deliveredStreamSeq + 1, lowestTracked(replicated));
+      if (filter !== undefined) this.#few.push({ registration, matching: [] });
     }
     return lowest;
   }
@@ -89,6 +100,8 @@ export class DropCounter implements DropListener {
       }
     };
     addBehind(this.#registry.index.unfiltered, seqs);
+    for (const { registration, matching } of this.#few ?? [])
+      if (matching.length > 0) addBehind([registration], matching);
     for (const [wanting, matching] of this.#matching) addBehind(wanting, matching);
     for (const registration of this.#registry.tracking) {
       const { replicated } = registration;

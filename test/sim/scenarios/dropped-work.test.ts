@@ -117,6 +117,22 @@ scenario(
   },
 );
 
+scenario('few and many consumers with overlapping filters count their own subjects', SINGLE, async (stage) => {
+  for (const idle of [0, 20]) {
+    const name = `S${idle}`;
+    await createStream(stage, name, { subjects: [`${name}.*`], max_msgs: 1 });
+    for (let at = 0; at < idle; at++) await stage.addConsumer(`${name}.idle${at}`, { filter_subject: `${name}.${at}` });
+    await stage.addConsumer(`${name}.a`, { filter_subject: `${name}.a` });
+    await stage.addConsumer(`${name}.ab`, { filter_subjects: [`${name}.a`, `${name}.b`] });
+    await Promise.all(['a', 'b', 'c', 'a', 'c'].map((token) => publish(stage, `${name}.${token}`, 3)));
+    assert.deepEqual(
+      [await dropped(stage, `${name}.a`), await dropped(stage, `${name}.ab`)],
+      ['6 max_msgs', '9 max_msgs'],
+    );
+  }
+  assert.equal(await dropped(stage, 'S20.idle1'), '0');
+});
+
 scenario('a job that expires into a dead letter is not dropped', SINGLE, async (stage) => {
   await createStream(stage, 'DEAD', { subjects: ['dead.>'], metadata: { 'millrace.accept_dead_letters': 'true' } });
   await createStream(stage, 'Q', { retention: 'workqueue', max_age: SECOND });
