@@ -23,6 +23,8 @@ const SINGLE_MESSAGES = 2;
 const MAX_MESSAGE_BYTES = 32 * 1024;
 /** Pages start small, and double while their readers stay the same. */
 const FIRST_PAGE_BYTES = 2 * 1024;
+/** Each importing account needs a page of its own. The pages of one run together stay near this size. */
+const ALL_PAGES_BYTES = 1024 * 1024;
 /** With a longer id, a run could be many times as long for its reader as it is on the page. */
 const MAX_SID_BYTES = 24;
 /** Copies of a run would take at most this part of the free memory for output, so that senders are paused in time. */
@@ -192,6 +194,8 @@ export class FanOut implements OpenRun {
   /** Opens a run for the subscribers that take this message in one. Returns false if there are none. */
   #begin(message: Message, { publisher, isOwn, reach }: Source): boolean {
     const audience = (this.#audience ??= new Audience(this.#plain));
+    const maxPageBytes = Math.min(MAX_PAGE_BYTES, ALL_PAGES_BYTES / audience.crowds.size);
+    if (audience.crowds.size === 0 || message.bodyBytes > maxPageBytes) return false;
     const [groups, singles, watchers] = [[] as Group[], [...audience.singles], [] as Subscription[]];
     const { limitBytes, heldBytes } = this.#share;
     let leftBytes = ((limitBytes - heldBytes) * FREE_MEMORY_SHARE) / this.#plain.length;
@@ -215,7 +219,7 @@ export class FanOut implements OpenRun {
     }
     const { isStoredCopy } = message;
     for (const [at, group] of groups.entries()) {
-      const page = pageFor(group, this.#groups[at], this.#seenBy(group.via, message));
+      const page = pageFor(group, this.#groups[at], this.#seenBy(group.via, message), maxPageBytes);
       group.page = page;
       group.first = page.count;
       group.start = page.usedBytes;
@@ -256,13 +260,13 @@ function groupFor(groups: Group[], from: number, via: StreamImport | undefined, 
 }
 
 /** Continues the page of the run before, if that had the same readers and has room. */
-function pageFor({ members, format }: Group, before: Group | undefined, message: Message): Page {
+function pageFor({ members, format }: Group, before: Group | undefined, message: Message, maxBytes: number): Page {
   const sid = ownOf(members[0]!).sidBytes;
   const bytes = Page.bytesFor(message, sid);
   const last = before?.format === format && isSame(before.members, members) ? before.page : undefined;
   if (last !== undefined && bytes <= last.freeBytes) return last;
-  const wantedBytes = last === undefined ? FIRST_PAGE_BYTES : Math.min(last.bytes.length * 2, MAX_PAGE_BYTES);
-  return new Page(Math.max(bytes, wantedBytes), sid);
+  const wantedBytes = last === undefined ? FIRST_PAGE_BYTES : last.bytes.length * 2;
+  return new Page(Math.max(bytes, Math.min(wantedBytes, maxBytes)), sid);
 }
 
 function isSame(some: Subscriptions, others: Subscriptions): boolean {

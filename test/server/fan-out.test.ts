@@ -282,6 +282,23 @@ test('a stalled reader keeps no pages alive for the few messages that it shares 
   await assertAllReleased(node);
 });
 
+test('a large message is not copied for each of many accounts that import it', async () => {
+  const node = startNode(1024 * MIB);
+  const { router } = node.frontEnd;
+  const same = { subject: 'wide', local: 'wide', localMapping: 'wide', remoteMapping: 'wide' };
+  const readers = Array.from({ length: 240 }, (_, at) => {
+    if (at < 60) router.addImport(`T${at}`, { kind: 'stream', account: 'A', ...same });
+    return new Peer(node, 'SUB wide 1\r\n', { name: `T${at % 60}` });
+  });
+  await nextTurn();
+  for (const reader of readers) reader.hold(true);
+  for (let left = 10; left > 0; left--) router.publish('A', { subject: 'wide', payload: Buffer.alloc(30 * KIB) });
+  await nextTurn();
+  assert.ok(readers.every(({ connection }) => connection.pendingBytes > 300 * KIB));
+  assert.ok(node.budget.shares.output.heldBytes < 8 * MIB);
+  await assertAllReleased(node);
+});
+
 test('crowds that read nothing stay within the share, and are closed before a crowd that reads', async () => {
   const node = startNode(32 * MIB);
   const { output } = node.budget.shares;
