@@ -1,7 +1,7 @@
 /**
  * `npm run test:release [FILTER…]`: runs the tests of outside behaviour that the last release came with against this
  * build. Its tests, manual and harness are taken as they were. Only what users meet is replaced: the executable, the
- * command line and the launcher.
+ * command line and the launcher. Then it compares the fields of all JSON outputs with those of that release.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -22,8 +22,11 @@ const OUTDATED: readonly (readonly [file: string, title: string])[] = [
 ];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
+/** Runs in this checkout, and not in that of the release. */
+const JSON_FIELDS = 'tool/json-fields.ts';
 
 const filters = process.argv.slice(2);
+const isChosen = (file: string): boolean => filters.length === 0 || filters.some((filter) => file.includes(filter));
 const { version, commit } = LAST_RELEASE;
 const checkout = mkdtempSync(join(tmpdir(), 'millrace-release-'));
 try {
@@ -40,13 +43,18 @@ try {
   for (const [file, title] of OUTDATED) editTest(file, `test('${title}`, `test.skip('${title}`);
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
-    .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)));
-  if (files.length === 0) throw new Error(`no test file's path contains ${filters.join(' or ')}`);
+    .filter(isChosen);
+  if (files.length === 0 && !isChosen(JSON_FIELDS))
+    throw new Error(`no test file's path contains ${filters.join(' or ')}`);
   console.log(`Running ${files.length} test files of ${version} (${commit}) against this build.`);
-  const runner = [join('test', 'run.ts'), ...files];
-  process.exitCode = spawnSync(process.execPath, runner, { cwd: checkout, stdio: 'inherit' }).status ?? 1;
+  if (files.length > 0) runNode([join('test', 'run.ts'), ...files], checkout);
+  if (isChosen(JSON_FIELDS)) runNode([join('test', JSON_FIELDS)], ROOT);
 } finally {
   rmSync(checkout, { recursive: true, force: true });
+}
+
+function runNode(words: readonly string[], cwd: string): void {
+  if (spawnSync(process.execPath, words, { cwd, stdio: 'inherit' }).status !== 0) process.exitCode = 1;
 }
 
 function editTest(file: string, text: string, replacement: string): void {
