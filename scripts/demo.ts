@@ -13,6 +13,9 @@ import { buildIfChanged } from './build-if-changed.ts';
 import { AcknowledgedPublisher, type PublishReport } from './acknowledged-publisher.ts';
 import { Progress } from './progress.ts';
 import { refuseUnsupportedSystem } from './supported-system.ts';
+import { exitWithUsageIfAsked } from './usage.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 refuseUnsupportedSystem();
 

@@ -15,6 +15,9 @@ import { isFree } from '../src/launcher/ports.ts';
 import { buildIfChanged } from './build-if-changed.ts';
 import { tryOut } from './first-message.ts';
 import { refuseUnsupportedSystem } from './supported-system.ts';
+import { exitWithUsageIfAsked } from './usage.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const NODES = 3;
 /** Default port of clients. */

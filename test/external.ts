@@ -6,7 +6,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { exitWithUsageIfAsked } from '../scripts/usage.ts';
 import { startServers } from './harness/server-process.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const ROOT = join(import.meta.dirname, '..');
 const TOOLS = join(ROOT, '.peer');

@@ -7,7 +7,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exitWithUsageIfAsked } from '../scripts/usage.ts';
 import { extractSources, LAST_RELEASE } from './harness/releases.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const ROOT = join(import.meta.dirname, '..');
 /** The protocol and the API, the launcher, accounts and logins, and the command line. */

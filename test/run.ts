@@ -11,6 +11,7 @@ import { join, relative } from 'node:path';
 import { Transform } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
+import { exitWithUsageIfAsked } from '../scripts/usage.ts';
 import { refuseUnsupportedSystem } from '../scripts/supported-system.ts';
 import { parseArgs } from 'node:util';
 import { withSourceLocations } from '../src/base/platform/source-stack.ts';
@@ -20,6 +21,8 @@ import { TIER_VARIABLE } from './harness/seeds.ts';
 import { SkippedTests } from './harness/skipped-tests.ts';
 import { bundleTests, programOf } from './harness/test-bundle.ts';
 import { V8_OPTIONS } from './harness/v8-options.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const FILE_TIMEOUTS_MS = { 1: 900_000, 2: 900_000, 3: 7_200_000 };
 /** More than there are cores: many files wait for elections and time-outs of the servers that they start. */

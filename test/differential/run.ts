@@ -1,8 +1,13 @@
 /**
  * `npm run differential`: runs random programs on Millrace and on the reference server in PEER, or without PEER on a
- * disturbed cluster and a single server. docs/internals/differential.md has the options.
+ * disturbed cluster and a single server.
+ *
+ * It runs `--programs` of them from `--seed` on, or only `--seeds 3,17`, and with `--steps` only those steps of a seed.
+ * `--together` is how many run at once, `--minutes` when it starts no more, and `--shrink` how many kinds of differences
+ * it reduces to a minimal program. docs/internals/differential.md has the defaults.
  */
 import { parseArgs } from 'node:util';
+import { exitWithUsageIfAsked } from '../../scripts/usage.ts';
 import { MILLRACE } from '../harness/server-process.ts';
 import { generateProgram } from './generator.ts';
 import { selectSteps, type Program } from './program.ts';
@@ -10,6 +15,8 @@ import { describeFinding, Totals } from './report.ts';
 import { inWaves, shrink, symptomOf } from './shrink.ts';
 import { Tester, withDisturbedCluster, withReference } from './tester.ts';
 import type { Outcome } from './trial.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const { values } = parseArgs({
   options: {

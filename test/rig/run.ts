@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { asksForHelp } from '../../scripts/usage.ts';
 import { enterNamespaces, isInsideNamespaces } from './clusters/namespaces.ts';
 import { among, UsageError } from './options.ts';
 import { reportLines } from './report.ts';
@@ -42,7 +43,7 @@ async function run(name: string, args: readonly string[]): Promise<number> {
 
 const [name, ...args] = process.argv.slice(2);
 try {
-  if (name === undefined) list();
+  if (name === undefined || asksForHelp()) list();
   // After a failed trial, the timers of client libraries would keep the process alive.
   else process.exit(await run(name, args));
 } catch (error) {

@@ -3,8 +3,11 @@
  * `--verbose` prints the steps, and the servers' logs of a seed that fails.
  */
 import { parseArgs } from 'node:util';
+import { exitWithUsageIfAsked } from '../../scripts/usage.ts';
 import { describeFailure, playRollout } from './rollout.ts';
 import { Counts } from './verdict.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 /** A run fails if more of its steps need a rare excuse: the server is at fault, or the machine too busy to tell. */
 const MAX_EXCUSED_SHARE = 1 / 3;

@@ -2,16 +2,19 @@
  * Compares real servers with the model of logins: `npm run logins -- --seeds 100` makes 100,000 attempts. With PEER, the
  * reference server's executable, it checks the model against that instead. With `--release`, a version or commit
  * from the table of releases or the path of an executable, it accounts for each login which that admits and this version
- * refuses.
+ * refuses. `--first` is the first seed.
  */
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { exitWithUsageIfAsked } from '../../../scripts/usage.ts';
 import { executableOf } from '../../harness/release-builds.ts';
 import { findRelease } from '../../harness/releases.ts';
 import { differenceOf } from './differences.ts';
 import { Keyring } from './keyring.ts';
 import { changeSince } from './released.ts';
 import { runTrial } from './trial.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const { values } = parseArgs({
   options: {

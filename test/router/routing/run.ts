@@ -2,11 +2,15 @@
  * Runs random topologies against the model: `npm run routing -- --batches 100`. `--servers` is `simulated`, `millrace`, or
  * with PEER, the reference server's executable, `reference` or `mixed`. `--only SEED` repeats one topology, and
  * `--planted` checks that each planted bug is found. `--nodes 2,1,1` sets the sizes of up to four sites.
+ * `--first` is the first batch, `--topologies` the size of each, and `--patience` the seconds that real servers may disagree.
  */
 import { parseArgs } from 'node:util';
+import { exitWithUsageIfAsked } from '../../../scripts/usage.ts';
 import { type BatchOptions, runBatch } from './batch.ts';
 import { DIFFERENCES } from './model.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const { values } = parseArgs({
   options: {

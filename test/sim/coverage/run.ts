@@ -7,7 +7,10 @@
  * `--missed` also lists the lines that no seed has executed.
  */
 import { spawnSync } from 'node:child_process';
+import { exitWithUsageIfAsked } from '../../../scripts/usage.ts';
 import { bundled } from '../bundled.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const args = [...(await bundled('coverage/gate.ts')), ...process.argv.slice(2)];
 process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;

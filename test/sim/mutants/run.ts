@@ -8,12 +8,14 @@
  * A survey of the first seeds, without any mutant, finds out in which of them each would change a value. Only those that
  * some seed reaches count, and only those seeds are run. `--draw` chooses other mutants, `--in` limits them to files
  * whose path begins so, and `--only` repeats some of a draw. A survivor leads to a better check, or into harmless.txt.
+ * `--former` takes faults that the server has had instead, and `--jobs` is the number of processes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { API } from 'typescript/sync';
+import { exitWithUsageIfAsked } from '../../../scripts/usage.ts';
 import { SOURCES } from '../../harness/test-bundle.ts';
 import { bundled } from '../bundled.ts';
 import { Random } from '../random.ts';
@@ -21,6 +23,8 @@ import { formerFaults } from './former-faults.ts';
 import { type Mutation, mutationsOf, withSwitches } from './mutations.ts';
 import type { SeedResult } from './trial.ts';
 import { TrialProcess } from './trial-process.ts';
+
+exitWithUsageIfAsked(import.meta.filename);
 
 const MODULES = ['raft/', 'storage/', 'cluster/', 'stream/', 'consumer/', 'sourcing/', 'jetstream/'];
 /** Candidates for each wanted mutant. Some lie in code that no seed reaches. */
