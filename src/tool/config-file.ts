@@ -16,8 +16,8 @@ export async function readJsonFile(path: string): Promise<unknown> {
   } catch (error) {
     // The message may quote several lines of the file.
     const message = (error as SyntaxError).message.replace(/\s+/g, ' ');
-    const line = / \(line \d+ column \d+\)$/.test(message) ? '' : ` (line ${brokenLineOf(text)})`;
-    throw new ToolError(`${path}: ${message}${line}`, { cause: error });
+    const line = / \(line \d+ column \d+\)$/.test(message) ? '' : `line ${brokenLineOf(text)}: `;
+    throw new ToolError(`${path}: ${line}${message}`, { cause: error });
   }
 }
 
