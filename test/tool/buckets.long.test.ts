@@ -95,6 +95,21 @@ describe('key-value buckets', () => {
     assert.equal(await kv('history', bucket, 'gone'), 'No values.\n');
   });
 
+  test('compact keeps a key that was put again after its deletion, and a recent marker', async () => {
+    const name = uniqueName('again');
+    await kv('add', name, '--history', '5');
+    await kv('del', name, 'first', '--force');
+    for (const key of ['back', 'gone']) {
+      await kv('put', name, key, 'old');
+      await kv('del', name, key, '--force');
+    }
+    await kv('put', name, 'back', 'new');
+    assert.match(await kv('compact', name, '--force'), /: 1 message\./);
+    assert.match(await kv('compact', name, '--older-than', '0', '--force'), /: 2 messages\./);
+    assert.equal(await kv('get', name, 'back'), 'new\n');
+    await kv('rm', name, '--force');
+  });
+
   test('a mirror has the keys of its origin, and writes go to the origin', async () => {
     const [origin, copy] = [uniqueName('origin'), uniqueName('copy')];
     await kv('add', origin);

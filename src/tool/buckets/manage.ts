@@ -1,6 +1,9 @@
 /** The `kv` commands that create, list, change and delete buckets. */
 import type { StreamInfo } from '@nats-io/jetstream';
+import type { Bucket } from '@nats-io/kv';
 import { command } from '../command.ts';
+import { mapConcurrently } from '../map-concurrently.ts';
+import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { ToolError } from '../failure.ts';
 import type { Column } from '../output/index.ts';
@@ -115,10 +118,26 @@ export const COMPACT = command({
   run: async ({ bucket, olderThan, force }, context) => {
     const kv = await openBucket(context, bucket);
     await context.confirm(`Remove deleted keys of ${bucket}?`, force);
-    const answer = await kv.purgeDeletes(olderThan);
+    const answer = { success: true, purged: await purgeDeletedKeys(await context.api(), kv, Date.now() - olderThan) };
     await context.output.document(
       answer,
       () => `Removed deleted keys of ${bucket}: ${formatCountOf(answer.purged, 'message')}.\n`,
     );
   },
 });
+
+/**
+ * Returns the number of removed messages. The library's `purgeDeletes` also removes a value that was put after its key's
+ * deletion, so each purge here ends at the marker. That goes too if it is from before `beforeMs`.
+ */
+async function purgeDeletedKeys(api: ApiClient, kv: Bucket, beforeMs: number): Promise<number> {
+  const ends = new Map<string, number>();
+  for await (const { key, operation, revision, created } of await kv.history({ key: '>', headers_only: true })) {
+    if (operation === 'PUT') ends.delete(key);
+    else ends.set(key, created.getTime() < beforeMs ? revision + 1 : revision);
+  }
+  const answers = await mapConcurrently([...ends], ([key, seq]) =>
+    api.request<{ readonly purged: number }>(`STREAM.PURGE.${kv.stream}`, { filter: kv.subjectForKey(key), seq }),
+  );
+  return answers.reduce((sum, { purged }) => sum + purged, 0);
+}
