@@ -23,7 +23,7 @@ const MAX_RUN_MS = 3 * 3_600_000;
 const FIRING = 'ALERTS{alertstate="firing"}';
 /** They describe the machine or the configuration, or need more than a simulated server: see metrics.test.ts. */
 const CONSTANT_HERE =
-  /_(build_info|(connections|memory)_limit(_bytes)?|disk_size_bytes|without_series|event_loop_lag_seconds)$/;
+  /_(build_info|apply_level(_held)?|(connections|memory)_limit(_bytes)?|disk_size_bytes|without_series|event_loop_lag_seconds)$/;
 const ONLY = process.env['INCIDENT'];
 
 const changedMetrics = new Set<string>();
