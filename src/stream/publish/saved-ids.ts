@@ -73,12 +73,17 @@ export function dateNoLaterThan(id: Buffer, timeUs: number): void {
   id.writeDoubleBE(Math.min(id.readDoubleBE(8), timeUs), 8);
 }
 
-/** Adds the id in a stub to the window, unless it has expired. */
+/**
+ * Adds the id in a stub to the window, unless it has expired. `lastUs`: the time of the last message before it. An id that
+ * is ahead of both that and the clock counts from now, or it would keep all later ones from expiring.
+ */
 export function restoreId(
   { dedupe, clockUs, config }: ReplicatedState,
   { buffer, payloadStart, end }: MessageView,
   seq: number,
+  lastUs: number,
 ): void {
-  const [start, timeUs] = [payloadStart + ENTRY_BYTES, buffer.readDoubleBE(payloadStart + 8)];
+  const start = payloadStart + ENTRY_BYTES;
+  const timeUs = Math.min(buffer.readDoubleBE(payloadStart + 8), Math.max(clockUs, lastUs));
   if (timeUs > clockUs - config.duplicateWindowMs * 1000) dedupe.add(buffer, start, end, seq, timeUs);
 }

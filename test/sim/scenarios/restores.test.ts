@@ -152,3 +152,29 @@ scenario('a backup keeps the ids of a stream whose clock has once jumped', { nod
   await shop.run('stream restore DIR');
   assert.match(await publish('removed'), /"duplicate": ?true/);
 });
+
+for (const removed of [[1, 2]]) {
+  scenario(
+    `the window passes after a restore of two ids from a clock that was ahead, without the messages [${removed.join()}]`,
+    { nodes: 1 },
+    async (stage) => {
+      const { world, operator } = stage;
+      const shop = new Shop(stage);
+      await shop.create({ S: { subjects: ['s'], duplicate_window: 20e9 } });
+      const isDuplicate = async (id: string): Promise<boolean> =>
+        (await operator.admin.request('s', id, { headers: { 'Nats-Msg-Id': id } }))!.payload.includes('"duplicate"');
+      world.nodes[0]!.setClock(3_600_000);
+      await world.sleep(2000);
+      for (const id of ['first', 'second']) await isDuplicate(id);
+      world.nodes[0]!.setClock(0);
+      await world.sleep(2000);
+      for (const seq of removed) await api(operator.admin, 'STREAM.MSG.DELETE.S', { seq, no_erase: true });
+      await shop.run('stream backup S DIR');
+      await shop.lose('S');
+      await shop.run('stream restore DIR');
+      assert.deepEqual([await isDuplicate('second'), await isDuplicate('new')], [true, false]);
+      await world.sleep(25_000);
+      assert.deepEqual([await isDuplicate('second'), await isDuplicate('new')], [false, false]);
+    },
+  );
+}
