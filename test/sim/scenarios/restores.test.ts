@@ -153,7 +153,7 @@ scenario('a backup keeps the ids of a stream whose clock has once jumped', { nod
   assert.match(await publish('removed'), /"duplicate": ?true/);
 });
 
-for (const removed of [[1, 2]]) {
+for (const removed of [[], [1], [2], [1, 2]]) {
   scenario(
     `the window passes after a restore of two ids from a clock that was ahead, without the messages [${removed.join()}]`,
     { nodes: 1 },
