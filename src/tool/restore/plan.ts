@@ -234,11 +234,13 @@ function isTaken(
   return isInTheWay && !(dryRun && isClosed(config));
 }
 
-function nameInUse({ name, occupant }: Member): AdvisedError {
+function nameInUse({ name, occupant, config }: Member): AdvisedError {
   const refusal = (reason: string, advice: string): AdvisedError =>
     new AdvisedError(new ApiRefusal(`stream name already in use: ${name} ${reason}`, NAME_IN_USE), advice);
   if (occupant.kind === 'original') return refusal('still exists', MAKING_WAY);
   if (occupant.kind !== 'restored') return refusal('is taken by another stream', MAKING_WAY);
+  if (occupant.info.config.mirror !== undefined && config.mirror === undefined)
+    return refusal('is taken by a mirror', MAKING_WAY);
   const difference = occupant.isWhole ? '' : ', but from another run, or messages have been removed since';
   return refusal(`was restored before${difference}`, 'To accept it as it is, add --merge.');
 }

@@ -197,9 +197,14 @@ export function wasRestored({ state, created }: StreamInfo, ancestors: readonly 
   return isAnonymous && hasFirst && state.last_seq >= lastSeq && Date.parse(first) < Date.parse(created);
 }
 
-/** A sequence that is gone never returns, so a stream that lacks no more sequences than its backup has lost none. */
-function hasAllOf(backup: Backup, { state }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
-  const saved = backup.parts.at(-1)!.state;
+/**
+ * A sequence that is gone never returns, so a stream that lacks no more sequences than its backup has lost none. But the
+ * ancestor alone doesn't prove a restore: a mirror names its origin too, and two runs can end at the same sequence.
+ */
+function hasAllOf(backup: Backup, { config, state }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
+  const { config: savedConfig, state: saved } = backup.parts.at(-1)!;
+  if (config.mirror !== undefined && savedConfig.mirror === undefined) return false;
+  if (saved.messages > 0 && state.first_seq !== saved.first_seq) return false;
   const isSameRun = ancestors.some(([identity, seq]) => identity === identityOf(backup) && seq === saved.last_seq);
   return isSameRun && state.last_seq - state.messages === saved.last_seq - saved.messages;
 }

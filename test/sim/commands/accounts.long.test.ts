@@ -160,6 +160,26 @@ scenario('a stream that was restored from a later run does not pass for an earli
   );
 });
 
+scenario('a mirror with the name of its origin does not pass for the restored origin', SERVER, async (stage) => {
+  const tenants = new Tenants(stage);
+  await tenants.open({}, { mirror: FROM_APP });
+  await tenants.run('server backup DIR', 'app');
+  assert.match(await tenants.run('server restore DIR --map-account APP=OTHER', 'other', 1), /S is taken by a mirror/);
+});
+
+scenario('a stream with as many messages as a run, but other ones, does not pass for it', SERVER, async (stage) => {
+  const tenants = new Tenants(stage);
+  await tenants.open();
+  await tenants.publish('second');
+  await tenants.run('server backup DIR/first', 'app');
+  assert.ok(await api(tenants.app, 'STREAM.MSG.DELETE.S', { seq: 1 }));
+  await tenants.run('server backup DIR/second', 'app');
+  await tenants.lose();
+  await tenants.run('server restore DIR/first', 'app');
+  assert.ok(await api(tenants.app, 'STREAM.MSG.DELETE.S', { seq: 2 }));
+  assert.match(await tenants.run('server restore DIR/second', 'app', 1), /S was restored before, but from another run/);
+});
+
 scenario('a run fails for an account without a login, after saving the others', SERVER, async (stage) => {
   const tenants = new Tenants(stage);
   const system = loginOf('operator');
