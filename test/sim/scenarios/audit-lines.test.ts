@@ -63,3 +63,19 @@ scenario('a durable consumer that is deleted for its inactivity has a line too',
   await stage.addConsumer('S.w', { inactive_threshold: 1e9 });
   await stage.eventually('the line is written', () => stage.world.nodes[0]!.logged.has('audit.consumer.deleted'));
 });
+
+scenario('the purge of a single key or object has no line, unlike one with a wildcard', { nodes: 1 }, async (stage) => {
+  const { admin } = stage.operator;
+  const filters: unknown[] = [];
+  stage.world.nodes[0]!.onLog = (event, { filter }) => {
+    if (event === 'audit.stream.purged') filters.push(filter);
+  };
+  for (const [stream, prefix] of Object.entries({ KV_b: '$KV.b', OBJ_b: '$O.b.C', S: 's' })) {
+    await createStream(stage, stream, { subjects: [`${prefix}.>`] });
+    for (const last of ['one', '>']) {
+      await admin.request(`${prefix}.one`, 'value');
+      await api(admin, `STREAM.PURGE.${stream}`, { filter: `${prefix}.${last}` });
+    }
+  }
+  assert.deepEqual(filters, ['$KV.b.>', '$O.b.C.>', 's.one', 's.>']);
+});
