@@ -9,11 +9,15 @@
  */
 import type { Seq, TimestampUs } from '../../base/brand.ts';
 import { lowerBound } from '../../base/collections/lower-bound.ts';
+import { spend } from '../../base/concurrency/slices.ts';
 import type { DropCause, DropListener, StreamIndex } from '../../stream/index.ts';
 import type { ConsumerRegistry } from '../consumer-registry.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import { type Drop, withDrop } from './drop-corrections.ts';
+
+/** The effort for one consumer, so that a removal of single messages pauses in time if there are many. */
+const COUNT_EFFORT = 8;
 
 type Subjects = Pick<StreamIndex, 'subjectIdOf' | 'subjectMatches' | 'subjectOf'>;
 type Seqs = readonly number[];
@@ -111,6 +115,7 @@ export class DropCounter implements DropListener {
   }
 
   #count(registration: Registration, seqs: Seqs, matching: readonly Seqs[]): void {
+    spend(COUNT_EFFORT);
     const { replicated } = registration;
     const countFor = (state: ReplicatedConsumer): number =>
       matching.reduce((sum, each) => sum + countAhead(state, each), countTracked(state, seqs));

@@ -45,6 +45,19 @@ export class Drops {
     drops.settle();
   }
 
+  /** Like `announceExpired`, for `first, last` of runs in any order. Each consumer is asked once for all of them. */
+  announceRuns(runs: readonly number[]): void {
+    if (!this.#areCounted) return;
+    const { store, clockUs } = this.#state;
+    const live = new Set<number>();
+    for (let at = 0; at + 1 < runs.length; at += 2) {
+      for (let seq = runs[at]!; seq <= runs[at + 1]!; seq++) if (store.isLive(seq)) live.add(seq);
+    }
+    const { drops } = this.#consumerMachine();
+    for (const seq of [...live].sort((a, b) => a - b)) drops.add(seq as Seq, 'age', clockUs);
+    drops.settle();
+  }
+
   /**
    * Call it before the limit of a subject removes message `seq`. That usually replaces a value, which is no loss. But a
    * work queue that keeps several messages of a subject has jobs, not values.

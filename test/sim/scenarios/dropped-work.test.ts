@@ -145,3 +145,16 @@ scenario('a job that expires into a dead letter is not dropped', SINGLE, async (
   const letters = await api<{ state: { messages: number } }>(stage.operator.admin, 'STREAM.INFO.DEAD');
   assert.deepEqual([letters?.state.messages, await dropped(stage, 'Q.w')], [5, '0']);
 });
+
+scenario('messages whose TTLs end together count once each, unless they are finished', SINGLE, async (stage) => {
+  const { admin } = stage.operator;
+  await createStream(stage, 'S', { allow_msg_ttl: true });
+  await stage.addConsumer('S.w', {});
+  await publish(stage, 'S', 1);
+  const send = () => admin.request('S', 'job', { headers: { 'Nats-TTL': '5s' } });
+  await Promise.all(Array.from({ length: 6 }, send));
+  const [, , third] = await take(stage, 'S.w', 4);
+  await ackConfirmed(admin, third!);
+  await stage.world.sleep(10_000);
+  assert.equal(await dropped(stage, 'S.w'), '5 age');
+});
