@@ -1576,6 +1576,7 @@ export namespace millrace {
         hold?: (millrace.ApiQuestion.Hold.$Properties|null);
         deadlineMs?: (number|null);
         caller?: (millrace.ApiQuestion.Caller.$Properties|null);
+        mayReadMessages?: (boolean|null);
         static encode(message: millrace.ApiQuestion.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
         static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): millrace.ApiQuestion & millrace.ApiQuestion.$Shape;
     }
@@ -1591,6 +1592,7 @@ export namespace millrace {
             hold?: (millrace.ApiQuestion.Hold.$Properties|null);
             deadlineMs?: (number|null);
             caller?: (millrace.ApiQuestion.Caller.$Properties|null);
+            mayReadMessages?: (boolean|null);
             $unknowns?: Uint8Array[];
         }
         type $Shape = millrace.ApiQuestion.$Properties;

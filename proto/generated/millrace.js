@@ -7511,6 +7511,7 @@ export const millrace = $root.millrace = (() => {
         ApiQuestion.prototype.hold = null;
         ApiQuestion.prototype.deadlineMs = null;
         ApiQuestion.prototype.caller = null;
+        ApiQuestion.prototype.mayReadMessages = null;
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
         // Virtual OneOf for proto3 optional field
@@ -7536,6 +7537,11 @@ export const millrace = $root.millrace = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(ApiQuestion.prototype, "_caller", {
             get: $util.oneOfGetter($oneOfFields = ["caller"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(ApiQuestion.prototype, "_mayReadMessages", {
+            get: $util.oneOfGetter($oneOfFields = ["mayReadMessages"]),
             set: $util.oneOfSetter($oneOfFields)
         });
         ApiQuestion.encode = function (message, writer, _depth) {
@@ -7565,6 +7571,8 @@ export const millrace = $root.millrace = (() => {
                 writer.uint32(/* id 9, wireType 0 =*/72).uint64(message.deadlineMs);
             if (message.caller != null && $Object.hasOwnProperty.call(message, "caller"))
                 $root.millrace.ApiQuestion.Caller.encode(message.caller, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+            if (message.mayReadMessages != null && $Object.hasOwnProperty.call(message, "mayReadMessages"))
+                writer.uint32(/* id 11, wireType 0 =*/88).bool(message.mayReadMessages);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7675,6 +7683,13 @@ export const millrace = $root.millrace = (() => {
                             break;
                         message.caller = $root.millrace.ApiQuestion.Caller.decode(reader, reader.size(), $undefined, _depth + 1, message.caller);
                         message._caller = "caller";
+                        continue;
+                    }
+                case 11: {
+                        if (wireType !== 0)
+                            break;
+                        message.mayReadMessages = reader.bool();
+                        message._mayReadMessages = "mayReadMessages";
                         continue;
                     }
                 }

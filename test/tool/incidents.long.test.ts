@@ -44,7 +44,7 @@ test('a queue that would drop jobs gets warnings, and its losses show in the inf
   assert.deepEqual([narrow.code, narrow.stderr], [0, '']);
 });
 
-test('open jobs show their key, and their worker on whichever node, to a user who may list connections', async () => {
+test('open jobs show their key, and their worker on whichever node, to a user who may see those', async () => {
   await output('stream add JOBS --subjects "jobs.*" --retention workqueue --replicas 3');
   await output('consumer add JOBS w --order-by tokens:2 --max-per-worker 1 --ack-wait 1h');
   const workers = [];
@@ -66,7 +66,8 @@ test('open jobs show their key, and their worker on whichever node, to a user wh
       for (const at of [0, 1]) assert.match(text, new RegExp(`held for \\S+ +key${at} +worker${at} +127.0.0.1:\\d+`));
     }
     const narrow = await run(`consumer jobs JOBS w ${NARROW}`);
-    assert.deepEqual([narrow.code, narrow.stdout.includes('worker0')], [0, false]);
+    assert.equal(narrow.code, 0);
+    assert.doesNotMatch(narrow.stdout, /worker0|key0/);
     assert.match(narrow.stderr, /needs permission for \$SYS.REQ.ACCOUNT.PING.CONNZ/);
   } finally {
     await Promise.all(workers.map((worker) => worker.close()));

@@ -30,13 +30,14 @@ export const CONSUMER_INFO: Endpoint = {
   },
 };
 
-function openJobs({ consumers, args, backend }: StreamCall, limit: number): OpenJobJson[] {
+function openJobs({ consumers, args, backend, request }: StreamCall, limit: number): OpenJobJson[] {
   const nowUs = backend.runtime.wallUs();
   const nanos = (ms: number | undefined): number | undefined => ms && msToNanos(Math.round(ms));
   const outstanding = consumers.inspect(args[1]!, limit)?.outstanding ?? [];
   return outstanding.map(({ seq, deliveries, storedUs, heldMs, dueInMs, key, worker }) => {
     const age = Math.max(0, nowUs - storedUs) * NS_PER_US;
-    return { seq, attempts: deliveries, age, held: nanos(heldMs), due_in: nanos(dueInMs), key, worker };
+    const shownKey = request.mayReadMessages === true ? key : undefined;
+    return { seq, attempts: deliveries, age, held: nanos(heldMs), due_in: nanos(dueInMs), key: shownKey, worker };
   });
 }
 

@@ -84,6 +84,7 @@ export const CALL_SAMPLES: { readonly [C in Exclude<CallName, 'rescue'>]: Sample
       notBefore: 41,
       deadlineMs: 123_456,
       caller: { user: 'anna', account: 'A', host: '::1', name: 'script', node: 'n1', connectionId: 7, isServer: true },
+      mayReadMessages: true,
       leader: { group, revision: 2, timeoutMs: 1000 },
     },
     {
