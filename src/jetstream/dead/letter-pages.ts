@@ -70,5 +70,5 @@ export async function removeLetters(
   const present = await holder.query((index) =>
     letters.filter(({ seq, timestampUs }) => index.timeOf(seq as Seq) === timestampUs),
   );
-  await holder.execute({ op: 'expireMessages', runs: present.flatMap(({ seq }) => [seq, seq]) });
+  await holder.execute({ op: 'expireMessages', runs: present.flatMap(({ seq }) => [seq, seq]), isDeletion: true });
 }

@@ -158,3 +158,17 @@ scenario('messages whose TTLs end together count once each, unless they are fini
   await stage.world.sleep(10_000);
   assert.equal(await dropped(stage, 'S.w'), '5 age');
 });
+
+scenario('a redrive removes dead letters, which is no drop for a consumer of their stream', SINGLE, async (stage) => {
+  const { admin } = stage.operator;
+  await createStream(stage, 'S', { retention: 'workqueue' });
+  await createStream(stage, 'DEAD', { subjects: ['dead.>'], metadata: { 'millrace.accept_dead_letters': 'true' } });
+  await stage.addConsumer('S.w', { metadata: { 'millrace.dead_letter': 'dead', 'millrace.dead_letter_on': 'term' } });
+  await stage.addConsumer('DEAD.pager', {});
+  await publish(stage, 'S', 1);
+  const [job] = await take(stage, 'S.w', 1);
+  await admin.request(job!.reply, '+TERM');
+  await stage.world.sleep(3000);
+  assert.equal((await api<{ redriven: number }>(admin, 'CONSUMER.REDRIVE.S.w', {}))?.redriven, 1);
+  assert.equal(await dropped(stage, 'DEAD.pager'), '0');
+});
