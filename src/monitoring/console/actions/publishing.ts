@@ -37,20 +37,29 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   const [stream, subject] = [streamOfBucket(bucket), subjectOfKey({ bucket, key })];
   const expected = text(input, 'consent') || String(sequence(input, 'revision') || '');
   if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
-  const message = messageOf(
-    subject,
-    input,
-    expected === '' ? [] : [`Nats-Expected-Last-Subject-Sequence: ${expected}`],
-  );
-  await streamWithSubject(session, { stream, subject });
+  const plain = messageOf(subject, input);
+  const { config } = await streamWithSubject(session, { stream, subject });
+  if (expected === '') return session.store(plain);
+  const lastSeq = async (): Promise<number> =>
+    (await new StoredMessages(session, stream).get({ last_by_subj: subject }))?.seq ?? 0;
+  // A republished value keeps its headers, and a stream that captures it would refuse it for the condition.
+  if (config['republish'] !== undefined) {
+    const seq = await lastSeq();
+    if (seq !== Number(expected)) throw keyChanged(key, seq);
+    return session.store(plain);
+  }
   try {
-    return await session.store(message);
+    return await session.store(messageOf(subject, input, [`Nats-Expected-Last-Subject-Sequence: ${expected}`]));
   } catch (error) {
     if (!(error instanceof ConsoleError && KEY_HAS_CHANGED.includes(error.apiCode ?? 0))) throw error;
-    const last = await new StoredMessages(session, stream).get({ last_by_subj: subject });
-    const change = last === undefined ? 'was removed' : `got revision ${last.seq}, which you would overwrite,`;
-    throw new ConsentNeeded({ warning: `${key} ${change} after the page showed it.`, consent: String(last?.seq ?? 0) });
+    throw keyChanged(key, await lastSeq());
   }
+}
+
+/** `seq`: the key's present revision; 0 if it has none. */
+function keyChanged(key: string, seq: number): ConsentNeeded {
+  const change = seq === 0 ? 'was removed' : `got revision ${seq}, which you would overwrite,`;
+  return new ConsentNeeded({ warning: `${key} ${change} after the page showed it.`, consent: String(seq) });
 }
 
 function hasUsersId(input: ActionInput): boolean {

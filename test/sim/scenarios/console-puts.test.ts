@@ -1,0 +1,19 @@
+/** Tests the console's put over a key that its page has shown. */
+import assert from 'node:assert/strict';
+import { press } from '../clients/console.ts';
+import { streamInfo } from '../clients/jetstream.ts';
+import { createStream, scenario } from '../scenario.ts';
+
+scenario('a new value reaches the stream to which its bucket republishes', { nodes: 1 }, async (stage) => {
+  const { world, operator } = stage;
+  await createStream(stage, 'COPY', { subjects: ['copy.>'] });
+  await createStream(stage, 'KV_b', { subjects: ['$KV.b.>'], republish: { src: '$KV.b.>', dest: 'copy.>' } });
+  await operator.admin.request('copy.other', 'shifts the sequences');
+  await operator.admin.request('$KV.b.key', 'first');
+  const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
+  const put = (more?: object) =>
+    press(world, user, 'putKey', { account: 'APP', bucket: 'b', key: 'key', data: '', revision: 1, ...more });
+  assert.deepEqual([await put(), await put(), await put({ consent: '2' })], [200, 409, 200]);
+  await world.sleep(1000);
+  assert.equal((await streamInfo(operator.admin, 'COPY'))?.state.messages, 4);
+});
