@@ -27,6 +27,8 @@ const BOUNDED = [
   'AckPending.#deliveringNodes RedeliveryQueue.#seqs GroupQueue.',
   // by pair of nodes, until the late beats between them have faded
   'Fitness.vitals.lateBeats Fitness.#heard.lateBeats Fitness.#peers.vitals.lateBeats',
+  // a counter for each account and kind of call
+  'Api.#handled',
   // by node, by account or by consumer, and built when first needed
   'Load. StoreTotals. LocalUsage. PassedStream.consumers PassedStream.byName',
 ].flatMap((line) => line.split(' '));

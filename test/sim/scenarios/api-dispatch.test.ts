@@ -360,7 +360,7 @@ apiScenario(
     const api = new Api(backend, { ...silentLogger, error: (fields) => logged.push(fields['subject']) });
     const { stream } = backend.replicas.localStream('APP', 'S')!;
     const fail = (): never => assert.fail('a bug in the stream');
-    Object.assign(stream, { execute: fail, lastSeqOf: fail, lastSeqOfSubject: fail });
+    Object.assign(stream, { execute: fail, lastUnpurged: fail, lastSeqOfSubject: fail });
     assert.deepEqual(jsonOf(await api.handle(callTo('STREAM.PURGE.S'))), {
       type: 'io.nats.jetstream.api.v1.stream_purge_response',
       error: { code: 500, err_code: 10051, description: 'internal error' },

@@ -72,7 +72,8 @@ async function expectWhole(stage: Stage, tallies: readonly Tally[], sender: Clie
 async function frozenReaders(stage: Stage): Promise<{ readonly flood: () => void }> {
   const options = { node: stage.world.node('n1'), stays: true };
   const readers = Array.from({ length: READERS }, () => stage.client('frozen', options));
-  for (const reader of readers) reader.subscribe('flood', () => undefined);
+  // A member of a queue group gets copies of its own. On shared pages, the flood would fit.
+  for (const [at, reader] of readers.entries()) reader.subscribe('flood', () => undefined, `group${at}`);
   const sender = stage.client('sender', options);
   await stage.world.sleep(QUIET_MS);
   for (const reader of readers) reader.stopReading();

@@ -24,6 +24,7 @@ const CHANGING = {
   settings: `max_connections: 7001, max_payload: 700100, max_control_line: 7001, ping_interval: 7001s, ping_max: 7001
     write_deadline: 7001s, server_tags: [tag7001], server_metadata: { key: value7001 }, max_traced_msg_len: 7001
     client_advertise: "192.0.2.1:7001", authorization { timeout: 7001 }, no_auth_user: spare7001, allow_non_tls: $FLAG
+    feature_flags { hold_apply_level: $FLAG }
     debug: $FLAG, trace: $FLAG, trace_verbose: $FLAG, trace_headers: $FLAG, logtime: $FLAG, logtime_utc: $FLAG
     leafnodes { port: 7422, reconnect: 7001s, write_deadline: 7001s, authorization { timeout: 7001 }
       remotes: [{ url: "nats://192.0.2.9:7001", account: SPARE7001 }]
