@@ -1,7 +1,7 @@
 /** Advisories that an official client receives from a running server. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connect, type NatsConnection } from 'nats';
+import { connect, headers, type NatsConnection } from 'nats';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -68,6 +68,21 @@ test('an API audit message says who sent a call, which call, and the answer', as
   assert.equal(server, 'n1');
   const { name, acc, kind, lang } = asker as Advisory;
   assert.deepEqual({ name, acc, kind, lang }, { name: 'asker', acc: '$G', kind: 'Client', lang: 'nats.js' });
+});
+
+test('the API audit leaves out the keys of open jobs, but no other call that has their header', async () => {
+  const config = { durable_name: 'w', ack_policy: 'explicit', metadata: { 'millrace.order_by': 'tokens:2' } };
+  await call('STREAM.CREATE.J', '{"name":"J","subjects":["jobs.*"]}');
+  await call('CONSUMER.CREATE.J.w', JSON.stringify({ stream_name: 'J', config }));
+  await client.request('jobs.anna', '', PATIENT);
+  await (await client.jetstream().consumers.get('J', 'w')).next();
+  const heard = await listen('$JS.EVENT.ADVISORY.API');
+  const options = { ...PATIENT, headers: headers() };
+  options.headers.set('Millrace-Open-Jobs', '1');
+  assert.match((await client.request('$JS.API.CONSUMER.INFO.J.w', '', options)).string(), /"key":"anna"/);
+  await client.request('$JS.API.STREAM.DELETE.J', '', options);
+  await waitFor('an audit', () => heard.length > 0);
+  assert.equal(heard[0]![1]['subject'], '$JS.API.STREAM.DELETE.J');
 });
 
 test('a stream can capture the API audit', async () => {

@@ -19,7 +19,8 @@ export function callerOf(publisher: Publisher, node: string): Caller {
  * Undefined unless the call lists open jobs, whose keys are parts of messages. The permissions of a client behind an
  * import or a leaf link are unknown.
  */
-export function mayReadMessages(publisher: Publisher, { headers, args }: RoutedRequest): boolean | undefined {
-  if (headerValue(headers, OPEN_JOBS_HEADER) === undefined) return undefined;
+export function mayReadMessages(publisher: Publisher, { endpoint, headers, args }: RoutedRequest): boolean | undefined {
+  if (endpoint.subject !== 'CONSUMER.INFO.*.*' || headerValue(headers, OPEN_JOBS_HEADER) === undefined)
+    return undefined;
   return publisher.role !== 'outsider' && publisher.mayPublish?.(`$JS.API.STREAM.MSG.GET.${args[0]}`) === true;
 }
