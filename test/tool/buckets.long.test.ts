@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { connect, headers } from '@nats-io/transport-node';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { commandLine, uniqueName, type Outcome } from './command-line.ts';
@@ -107,6 +108,19 @@ describe('key-value buckets', () => {
     assert.match(await kv('compact', name, '--force'), /: 1 message\./);
     assert.match(await kv('compact', name, '--older-than', '0', '--force'), /: 2 messages\./);
     assert.equal(await kv('get', name, 'back'), 'new\n');
+    await kv('rm', name, '--force');
+  });
+
+  test('compact does not take a deleted key with a wildcard for all the keys that it matches', async () => {
+    const name = uniqueName('wild');
+    await kv('add', name);
+    await kv('put', name, 'live', 'value');
+    const client = await connect({ servers: millrace.url });
+    const marker = headers();
+    marker.set('KV-Operation', 'DEL');
+    await client.request(`$KV.${name}.*`, '', { headers: marker, timeout: 10_000 }).finally(() => client.close());
+    await kv('compact', name, '--force');
+    assert.equal(await kv('get', name, 'live'), 'value\n');
     await kv('rm', name, '--force');
   });
 

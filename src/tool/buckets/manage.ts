@@ -1,6 +1,7 @@
 /** The `kv` commands that create, list, change and delete buckets. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import type { Bucket } from '@nats-io/kv';
+import { isLiteralSubject } from '../../base/matching/subjects.ts';
 import { command } from '../command.ts';
 import { mapConcurrently } from '../map-concurrently.ts';
 import type { ApiClient } from '../connection/index.ts';
@@ -133,6 +134,8 @@ export const COMPACT = command({
 async function purgeDeletedKeys(api: ApiClient, kv: Bucket, beforeMs: number): Promise<number> {
   const ends = new Map<string, number>();
   for await (const { key, operation, revision, created } of await kv.history({ key: '>', headers_only: true })) {
+    // A client can publish a marker to a subject with a wildcard. As a purge's filter, that would match other keys.
+    if (!isLiteralSubject(key)) continue;
     if (operation === 'PUT') ends.delete(key);
     else ends.set(key, created.getTime() < beforeMs ? revision + 1 : revision);
   }
