@@ -13,7 +13,7 @@ import type { World } from '../world.ts';
 /**
  * A leader that stalls during so many confirmations in a row delivers anyway. Like a stall right after a confirmation,
  * that can repeat a message whose ack the next leader has confirmed, unless the worker's node has already had a
- * delivery from that leader (docs/internals/narrow-windows.md).
+ * delivery from that leader (docs/rare-cases.md).
  */
 const EXCUSED_CONFIRMATIONS = 8;
 

@@ -63,7 +63,7 @@ export class DeviceErrands {
     let isAcknowledged = false;
     if (!device.hasCapacity) visit.fail('an MQTT publish', 'finds too many earlier ones open');
     // New subscriptions wait for a retained write that was lost with its leader, sick or dead
-    // (docs/internals/narrow-windows.md).
+    // (docs/rare-cases.md).
     const more = { retain: random.chance(0.3) && visit.terms.isBinding };
     device.publish(`echo/${device.name}`, payload, random.pick([1, 2]), () => (isAcknowledged = true), more);
     await visit.until('an MQTT publish', () => isAcknowledged);

@@ -10,7 +10,7 @@ interface Ailment {
    * and only one of its links is not.
    */
   readonly serves?: 'forwarded' | 'all';
-  /** Factor for the time limits, where docs/internals/narrow-windows.md says that the cluster needs longer. */
+  /** Factor for the time limits, where docs/rare-cases.md says that the cluster needs longer. */
   readonly slack?: number;
   /** The time to adapt, if it is not that of a failover. */
   readonly adaptsInMs?: number;
