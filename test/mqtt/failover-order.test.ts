@@ -1,6 +1,6 @@
 /** Tests that a failing leader neither reorders a device's messages nor makes the broker double them. */
 import assert from 'node:assert/strict';
-import { settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
+import { api, settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
 import { createStream, scenario } from '../sim/scenario.ts';
 import { cutOneWay, stallDisk } from '../sim/sick/ailments.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -118,8 +118,15 @@ scenario(
   async (stage) => {
     const { world, operator } = stage;
     const { leader, node, device } = await deviceBesideLeader(stage, 1);
+    await device.publish('other', 'x', { qos: 1, retain: true });
+    await stage.eventually("the device's node leads the retained messages", async () => {
+      if ((await settledMembers(operator.admin, '$MQTT_rmsgs'))?.[0] === node.name) return true;
+      await api(operator.admin, 'STREAM.LEADER.STEPDOWN.$MQTT_rmsgs', { placement: { preferred: node.name } });
+      return false;
+    });
 
-    // The message of QoS 0 keeps the node from repeating the second submission, while the first waits for a leader.
+    // All messages wait for the retained copy of the first, and then leave together, in two submissions. The message
+    // of QoS 0 keeps the node from repeating the second submission, while the first waits for a leader.
     const mend = world.network.cut(node.host, leader.host);
     const packets = [...PAYLOADS, '0'].map((payload, at) => {
       const qos = payload === '0' ? 0 : 1;
@@ -129,7 +136,7 @@ scenario(
         payload,
         qos,
         messageId: at + 1,
-        retain: false,
+        retain: at === 0,
         dup: false,
       });
     });
