@@ -25,6 +25,8 @@ export interface LeaderQuestion<C extends CallName> {
   readonly maxWaitMs?: number;
   /** How long another node has for its answer. Default: what is left of `maxWaitMs`. */
   readonly timeoutMs?: number;
+  /** No attempt begins after this time, on this node's monotonic clock. */
+  readonly latestAttemptMs?: number | undefined;
   /** Runs around each attempt, for example to wait for memory first. */
   readonly around?: (node: NodeId, attempt: () => Promise<Answer<C>>) => Promise<Answer<C>>;
 }
@@ -37,14 +39,18 @@ export function askLeader<C extends CallName>(
   { cluster, route }: { readonly cluster: Pick<ClusterNode, 'calls'>; readonly route: LeaderRoute },
   settings: LeaderQuestion<C>,
 ): Promise<Answer<C> | undefined> {
-  const { lane, call, question, around, maxWaitMs = LEADER_WAIT_MS } = settings;
+  const { lane, call, question, around, maxWaitMs = LEADER_WAIT_MS, latestAttemptMs = Infinity } = settings;
   const deadlineMs = route.nowMs() + maxWaitMs;
   const attempt = (node: NodeId): Promise<Answer<C>> => {
     const timeoutMs = settings.timeoutMs ?? Math.max(1, deadlineMs - route.nowMs());
     const asked = typeof question === 'function' ? question(timeoutMs, node) : question;
     return cluster.calls.call(node, call, asked, timeoutMs);
   };
-  const ask = around === undefined ? attempt : (node: NodeId) => around(node, () => attempt(node));
+  const ask = (node: NodeId): Promise<Answer<C>> => {
+    if (route.nowMs() > latestAttemptMs)
+      return Promise.reject(new UnavailableError('failed', 'the deadline of the call has passed'));
+    return around === undefined ? attempt(node) : around(node, () => attempt(node));
+  };
   return new Promise((resolve, reject) => {
     lane.send(new LeaderCall(settings, ask, { resolve, reject }), maxWaitMs);
   });

@@ -104,7 +104,7 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'const serves = ready',
     "const serves = mutant(ID, ready, this.group.status.role === 'leader')",
   ],
-  ['a call begins after its deadline', 'api/api.ts', 'call.request.deadlineMs ?? Infinity', 'mutant(ID, $&, Infinity)'],
+  ['a call begins after its deadline', 'api/api.ts', 'request.deadlineMs ?? Infinity', 'mutant(ID, $&, Infinity)'],
   [
     'a node that wakes up takes a waiting call for a new one',
     'jetstream/requests/api-gateway.ts',

@@ -1,8 +1,10 @@
 /** Calls that are held up on their way to the leader, while other clients carry on. */
 import assert from 'node:assert/strict';
+import type { RunningNode } from '../../../src/node/assembly/planned-stop.ts';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { connect } from '../../mqtt/probe.ts';
 import { api, storedPayloads, streamInfo } from '../clients/jetstream.ts';
+import { privateOf } from '../probed.ts';
 import { createStream, holdCall, scenario } from '../scenario.ts';
 
 /** Longer than a client waits for an answer. */
@@ -34,6 +36,25 @@ for (const call of ['PURGE', 'DELETE']) {
     });
   }
 }
+
+scenario('a call in time succeeds although the latest heartbeat was held up', { nodes: 3 }, async (stage) => {
+  const { world, operator } = stage;
+  await createStream(stage, 'S', { num_replicas: 3 });
+  const leader = world.node((await streamInfo(operator.admin, 'S'))!.cluster!.leader!);
+  const own = world.nodes.find((node) => node !== leader)!;
+  const caller = stage.client('caller', { node: own, stays: true });
+  await Promise.all([caller.connected(), world.sleep(500)]);
+
+  // Such a heartbeat makes the leader's clock seem behind, until the next one arrives.
+  const { fitness } = (privateOf(own.server!, '#node') as RunningNode).cluster.host;
+  const onClockOf = fitness.onClockOf.bind(fitness);
+  fitness.onClockOf = (node, ownMs) => {
+    fitness.onClockOf = onClockOf;
+    return onClockOf(node, ownMs - HELD_UP_MS);
+  };
+  assert.equal((await api<{ success: boolean }>(caller, 'STREAM.PURGE.S'))?.success, true);
+  assert.equal(fitness.onClockOf, onClockOf);
+});
 
 for (const call of ['CREATE', 'DELETE']) {
   const title = `a shared subscription keeps its messages if a member joins before the late CONSUMER.${call} of the last one`;
