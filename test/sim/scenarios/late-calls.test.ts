@@ -48,12 +48,10 @@ scenario('a call in time succeeds although the latest heartbeat was held up', { 
   // Such a heartbeat makes the leader's clock seem behind, until the next one arrives.
   const { fitness } = (privateOf(own.server!, '#node') as RunningNode).cluster.host;
   const onClockOf = fitness.onClockOf.bind(fitness);
-  fitness.onClockOf = (node, ownMs) => {
-    fitness.onClockOf = onClockOf;
-    return onClockOf(node, ownMs - HELD_UP_MS);
-  };
+  let attempts = 0;
+  fitness.onClockOf = (node, ownMs) => onClockOf(node, ++attempts === 1 ? ownMs - HELD_UP_MS : ownMs);
   assert.equal((await api<{ success: boolean }>(caller, 'STREAM.PURGE.S'))?.success, true);
-  assert.equal(fitness.onClockOf, onClockOf);
+  assert.equal(attempts, 2);
 });
 
 for (const call of ['CREATE', 'DELETE']) {
