@@ -299,6 +299,24 @@ test('a large message is not copied for each of many accounts that import it', a
   await assertAllReleased(node);
 });
 
+for (const count of [2, 8]) {
+  test(`${count} readers that pause share the large messages of a client, and stay connected`, async () => {
+    const node = startNode(256 * MIB);
+    const readers = await crowd(node, count);
+    const [sender] = await crowd(node, 1, 'other');
+    for (const reader of readers) reader.hold(true);
+    const message = `PUB wide 100000\r\n${'x'.repeat(100_000)}\r\n`;
+    for (let left = 50; left > 0; left--) {
+      sender!.send(message.slice(0, 64 * KIB));
+      sender!.send(message.slice(64 * KIB));
+      await nextTurn();
+    }
+    assert.ok(readers.every(({ connection }) => connection.pendingBytes > 50 * 100_000));
+    assert.ok(node.budget.shares.output.heldBytes < 6 * MIB);
+    await assertAllReleased(node);
+  });
+}
+
 test('crowds that read nothing stay within the share, and are closed before a crowd that reads', async () => {
   const node = startNode(32 * MIB);
   const { output } = node.budget.shares;
