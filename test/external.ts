@@ -1,6 +1,14 @@
 /**
  * `npm run test:external`: fetches the programs of other projects that some tests need, and runs those tests. It fails
  * if a program can't be fetched, or if a test is still skipped because something is missing.
+ *
+ * It migrates streams from `nats-server`, links and compares the two servers, drives the console in Chromium, and plays
+ * the incidents that prove the alerts. It also runs the conformance scenarios on the reference, to prove that they
+ * expect the right thing, with a second attempt because that server has races of its own.
+ *
+ * It also runs the commands of the chart's backup job against `rclone serve s3`, and follows the manual from there back
+ * to the streams, also for three accounts that were saved under load. Where the machine allows user namespaces, each
+ * job has its own host name, a read-only root and no privileges, as in a pod.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

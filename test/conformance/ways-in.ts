@@ -1,6 +1,11 @@
 /**
  * The ways by which a scenario's client can reach JetStream from outside: over leaf links, or through imports. The
  * scenarios stay as they are. Their client names the other side, as a library does that is given a domain or a prefix.
+ *
+ * They lead from an edge to its hub, from the hub to an edge, between two edges, and from another account. The client's
+ * own side, and a hub on the way, hold *decoys*: streams, buckets and consumers with the scenario's names, which must
+ * stay untouched. The second tier plays a sample, and the third all. `TEST_TITLE='between two edges' npm test -- --all
+ * conformance/simulated` plays one way.
  */
 import { waitFor } from '../harness/wait-for.ts';
 import type { RawClient } from '../rig/raw-client.ts';

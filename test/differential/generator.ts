@@ -2,6 +2,11 @@
  * Generates a random program for the differential tester from a seed. Values come from small sets, so that steps
  * interact: limits are reached, ids repeat, filters overlap, and sequences lie at the edges of the stream. No step
  * depends on how much time passes.
+ *
+ * A program has one stream, up to two durable pull consumers, and perhaps a mirror or source. Its 13 to 29 steps create
+ * and edit these, publish with headers, purge, delete, get, pull, acknowledge in each way, pause, reset, back up and
+ * restore, hand over leadership, and restart the servers. Expiry, ack waits, schedules and push consumers are left to
+ * other tests.
  */
 import { Random } from '../sim/random.ts';
 import type { AckKind, Json, Message, Program, Step } from './program.ts';

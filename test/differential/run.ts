@@ -2,9 +2,10 @@
  * `npm run differential`: runs random programs on Millrace and on the reference server in PEER, or without PEER on a
  * disturbed cluster and a single server.
  *
- * It runs `--programs` of them from `--seed` on, or only `--seeds 3,17`, and with `--steps` only those steps of a seed.
- * `--together` is how many run at once, `--minutes` when it starts no more, and `--shrink` how many kinds of differences
- * it reduces to a minimal program. docs/internals/differential.md has the defaults.
+ * It runs `--programs` (500) of them from `--seed` (1) on, or only `--seeds 3,17`, whose differences it shrinks one by
+ * one. `--steps` replays only those steps of a seed. `--together` (100) is how many run at once, `--minutes` when it
+ * starts no more, and `--shrink` (5) how many kinds of differences it reduces to a minimal program. MILLRACE names
+ * another executable to test. It exits with 1 if it finds a difference that is not listed as known.
  */
 import { parseArgs } from 'node:util';
 import { exitWithUsageIfAsked } from '../../scripts/usage.ts';

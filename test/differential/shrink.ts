@@ -1,4 +1,9 @@
-/** Shrinks a program that shows a difference, until none of its steps can be left out. */
+/**
+ * Shrinks a program that shows a difference, until none of its steps can be left out.
+ *
+ * Differences are grouped by the kind of step, the fields in its request, and the field that differs in the answer. One
+ * program of each group is shrunk.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { selectSteps, type Program } from './program.ts';
 import type { Outcome } from './trial.ts';

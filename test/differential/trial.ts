@@ -1,6 +1,8 @@
 /**
  * Runs one program on two sides in lockstep. After each step it compares the answers, and then the states until they
  * agree: a server may remove or count messages a moment after it has answered.
+ *
+ * The states must agree within 6 s, and at the end so must all stored messages.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { compare, type Mismatch } from './comparison.ts';

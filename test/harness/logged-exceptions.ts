@@ -2,6 +2,9 @@
  * Fails a test in which a server logs an exception that only a bug causes, such as a TypeError. The server catches
  * these and continues, so the test would otherwise pass. It covers the logs of processes, and components in this
  * process.
+ *
+ * These are a `TypeError`, `RangeError`, `ReferenceError`, `SyntaxError` or `InvariantError`, and any uncaught one. A
+ * process's log is checked when it has ended, and so are each call to `silentLogger` and the logs of simulated nodes.
  */
 import { onCaughtBug } from '../../src/base/caught-bugs.ts';
 import { silentLogger } from '../../src/base/logger.ts';

@@ -1,4 +1,9 @@
-/** An application: a connection of the official JavaScript client with its defaults, and the judge of its stalls. */
+/**
+ * An application: a connection of the official JavaScript client with its defaults, and the judge of its stalls.
+ *
+ * A reader fails if its library reports missed heartbeats, unless its own node has stopped and it has since not pulled
+ * at all, or asked its replacement for too little.
+ */
 import { jetstream, type ConsumerMessages, type JetStreamClient } from '@nats-io/jetstream';
 import { connect, TimeoutError, type NatsConnection } from '@nats-io/transport-node';
 import type { ServerProcess } from '../harness/server-process.ts';

@@ -2,6 +2,10 @@
  * Finds the leaderships that have ended without a handover: a node has stopped as a leader, or a follower has held a
  * pre-vote. The test does nothing that calls for either, so both are faults, unless the test has itself measured that
  * the machine held up a node that was needed just then. A server's log can prove a fault, but never earns an excuse.
+ *
+ * A stop without a handover passes only if a node stood still for an election timeout during it, and a pre-vote only if
+ * the follower or its leader was held up just before. However busy the machine is, at least half of a seed's stops must
+ * hand over.
  */
 import { ELECTION_TIMEOUT_MS, FAILOVER_MS, HEARTBEAT_MS, LEADERLESS_MS } from '../../src/base/time-limits.ts';
 import type { LeaderChange, NodeHistory } from './node-history.ts';

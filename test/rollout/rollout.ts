@@ -1,6 +1,10 @@
 /**
  * Plays one seed of a rollout: leaders step down and three real nodes restart in turn, while applications on the
  * official JavaScript client read and work. It judges what the library returns, not what goes over the wire.
+ *
+ * A seed restarts each node once and has all leaders step down twice. Each time, calls of `keys()`, `watch()` and
+ * `history()`, object gets and ordered consumers are under way, and consumers have just been reset or recreated under
+ * slow workers.
  */
 import { askMonitor } from '../../src/launcher/monitor.ts';
 import { exceptionsInLog } from '../harness/logged-exceptions.ts';

@@ -1,4 +1,9 @@
-/** Collects what a rollout has found, and counts what it has checked and what it has excused. */
+/**
+ * Collects what a rollout has found, and counts what it has checked and what it has excused.
+ *
+ * A lost job or a missing key is never excused. A run of five seeds or more fails if over a third of its steps need an
+ * excuse that is not among the usual ones.
+ */
 import { waitFor } from '../harness/wait-for.ts';
 import { timeOfDay } from '../rig/steady-client.ts';
 

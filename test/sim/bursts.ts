@@ -2,6 +2,9 @@
  * A run in which one client or a crowd sends a burst to readers on another node, through a thin link. Every reader must get
  * the whole burst, in order, and the link's queue must stay bounded. Bystanders that don't need that link must not
  * wait, however large their messages are. One that does need it waits for the link's queue, but not for the readers.
+ *
+ * The crowd has up to eighty clients. The link's limit is smaller than in production, and messages arrive in several
+ * reads. Half of the runs have enough readers for shared pages (src/router/fan-out.ts), with short turns.
  */
 import type { RoutePeer } from '../../src/router/index.ts';
 import type { Client } from './clients/client.ts';

@@ -2,6 +2,9 @@
  * Times changes of leader in a simulated run. In a healthy cluster, a stream's leader hands over or fails, and the
  * clients on every other node must soon get their next acknowledgement, and their next delivery to a default
  * `consume()`.
+ *
+ * The leader steps down, stops, is killed, loses power, freezes or is cut off. A planned change may take 0.5 s and fail
+ * no publish, and any other 2.5 s.
  */
 import type { Client } from './clients/client.ts';
 import { DefaultConsume } from './clients/default-consume.ts';

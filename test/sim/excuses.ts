@@ -1,6 +1,10 @@
 /**
  * Ties each harm that a checker may excuse to the troubles that earn it. The simulator notes what it does to the
  * servers, and a harm is a violation unless such a trouble met the work in question. Each use of an excuse is counted.
+ *
+ * Once the balancer has had its first period, there may be a handover at any time. A brief pause of a disk, a reload
+ * and a clock that jumps excuse nothing. Every fault that is no stall, restart or handover is a failure, and so is
+ * nearly every rare event. A failure counts for the rest of the run, and for all streams.
  */
 import type { History } from './history.ts';
 import type { VirtualTime } from './virtual-time.ts';
@@ -21,7 +25,11 @@ const AFTERMATH_MS = {
 
 export type Trouble = keyof typeof AFTERMATH_MS;
 
-/** docs/internals/simulation.md says where the manual states each of these. */
+/**
+ * The manual states each of these: the first three in docs/rare-cases.md, a failed publish in docs/operations.md
+ * ("Restart a node"), and the others in docs/guarantees.md ("When a node fails"). A skipped delivery is one of a durable
+ * consumer without acks. It and a missing republish are judged only for a client that has kept its connection.
+ */
 const EARNED_BY = {
   'skipped delivery': ['failure', 'lost quorum'],
   'lost core message': ['failure'],

@@ -2,6 +2,9 @@
  * Simulates what an operator does to a running cluster, alongside the other faults: new disks, moved leaders, and
  * changes of membership. The operator follows docs/operations.md, and takes a copy of the data away only from a healthy
  * cluster. So do the other faults here, which damage a disk or empty a node's memory.
+ *
+ * One disk at a time may be damaged: it gets a hole or a flipped bit, even while its node runs, or it loses its index,
+ * or it goes back by half a second or more. A smaller step back can escape every node (docs/recovery.md).
  */
 import assert from 'node:assert/strict';
 import { DigestRing } from '../../src/raft/group/repair/digest-ring.ts';

@@ -1,5 +1,11 @@
 /**
  * Checks a soak test for leaks: the slope of no quantity may be steeper than its noise and the kept messages explain.
+ *
+ * The soak fails if memory, disk use or file descriptors grow with the number of messages, or if starts or stalls get
+ * longer. Starts and stalls are measured in yardsticks (../yardstick.ts), so a machine that slows down doesn't fail the
+ * run. A request may fail only while a node is killed, or if one stood still long enough to cause an election.
+ *
+ * The heap still gains about 2 MiB in two hours, because V8's own lists grow and caches fill.
  */
 import type { Findings } from '../trial.ts';
 import type { Retained } from './retained.ts';

@@ -1,6 +1,19 @@
 /**
  * Chooses the engines (Docker and Kubernetes) on which the container test runs: the given ones, or its own.
- * docs/internals/tests.md describes them.
+ *
+ * A given cluster needs three hosts, cert-manager and the resource definitions of the Prometheus operator. The steps
+ * `chart-upload` and `chart-accounts` copy the `rclone` on your `PATH` into the cluster, so that must be a static build
+ * for its hosts.
+ *
+ * Its own engines are Docker and a Kubernetes of three hosts (lab/lab.ts). They need cgroups v1, root, `debootstrap`
+ * and `micromamba`, and install a few GB into `--cache`. Some parts are stand-ins there:
+ *
+ * - The images of Node.js and Prometheus have Debian's and conda-forge's builds, and Grafana is a container that only
+ *   waits.
+ * - Volumes are folders that every host can mount, owned by root and with a `lost+found`. Each is bound when a pod
+ *   first uses its claim. A claim can be enlarged, but its folder has no size that could grow.
+ * - In place of cert-manager, a loop signs each `Certificate` with `openssl`.
+ * - Network policies and the resources of the Prometheus operator are accepted, and have no effect.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,10 @@
 /**
  * Runs the chosen steps of the container test on engines that are already up, and prints the report. It needs no
  * packages, so that it also runs in the lab. Its argument is a `Plan` as JSON.
+ *
+ * Official clients publish and consume during the steps. Every step fails if an acknowledged message is lost; a planned
+ * operation also fails if one publish does, or if a worker is idle for more than 2 s. An upgrade doesn't count as
+ * planned, because the nodes that stop in it run the last release.
  */
 import { join } from 'node:path';
 import { inspect } from 'node:util';

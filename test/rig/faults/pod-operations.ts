@@ -1,6 +1,10 @@
 /**
  * Performs operations such as restarts on a StatefulSet under load. No call of a client may fail during the planned
  * ones.
+ *
+ * It restarts each node, scales to five and back, and loses a volume and a node. On a busy machine, a call that began
+ * at the moment of its client's disconnect can still time out, because the JavaScript client drops it
+ * (docs/clients.md).
  */
 import { waitFor } from '../../harness/wait-for.ts';
 import type { StatefulSet } from '../clusters/stateful-set.ts';

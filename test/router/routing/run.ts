@@ -3,6 +3,11 @@
  * with PEER, the reference server's executable, `reference` or `mixed`. `--only SEED` repeats one topology, and
  * `--planted` checks that each planted bug is found. `--nodes 2,1,1` sets the sizes of up to four sites.
  * `--first` is the first batch, `--topologies` the size of each, and `--patience` the seconds that real servers may disagree.
+ *
+ * Simulated servers have streams that capture, republish and push, and one round of probes decides. Real ones are also
+ * probed with pulls, acks, direct gets, API calls, mirrors, sources and dead letters, until two rounds in a row agree.
+ * With `mixed`, half of the sites run the reference server. Isolated leaf links and weighted mappings are left to tests
+ * of their own.
  */
 import { parseArgs } from 'node:util';
 import { exitWithUsageIfAsked } from '../../../scripts/usage.ts';

@@ -3,6 +3,9 @@
  * causes. The models know the common cases in depth. The conformance scenarios know the reference server's answer to each
  * option and each mistake, and random programs show that no crash or change of leader alters an answer. Since a hundred
  * streams come and go meanwhile, the census at the end finds whatever one of them leaves behind.
+ *
+ * The advisories must account for every stream and consumer. No answer may wait for a timer, except the refusal of a
+ * direct get: a follower first catches up, which can take a heartbeat.
  */
 import { join } from 'node:path';
 import { HEARTBEAT_MS } from '../../../src/base/time-limits.ts';

@@ -1,6 +1,9 @@
 /**
  * Kills each command that changes a cluster in several steps, after every one of its requests in turn, while clients
  * work. The command is then repeated on a machine that has only the user's backup.
+ *
+ * Without a seed it tries every eighth request, and with one, such as `SIM_SEED=2`, every request. `TOOL_COMMIT` takes
+ * the tool of another commit.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -2,6 +2,10 @@
  * Plays one round of a run with disasters. Clients of two accounts publish while streams and consumers are created,
  * moved and deleted, and snapshots of the disks are taken. Then all machines lose power, each disk meets its fate, and the
  * nodes start in any order while the clients carry on. An operator attends to the nodes until they are healthy.
+ *
+ * The power fails with or without relaxed syncs, and a disk is kept, rolled back, emptied, left unmounted, swapped or
+ * gone with its machine. One node may crash during the rescue, and the operator sometimes works together with a
+ * colleague.
  */
 import type { Client } from '../clients/client.ts';
 import { addConsumer, addStream, api, STREAM_NOT_FOUND, streamInfo, tryApi } from '../clients/jetstream.ts';

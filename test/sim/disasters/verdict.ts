@@ -12,7 +12,10 @@ import type { DutyOperator } from './duty-operator.ts';
 import { COPIES } from './followers.ts';
 import { type Ack, type Ledger, pathOf } from './ledger.ts';
 
-/** The limits that the manual states (docs/internals/simulation.md says where). Nothing else excuses a loss. */
+/**
+ * The limits that docs/recovery.md and docs/rare-cases.md state. Nothing else excuses a loss, and a long run fails unless
+ * two thirds of its rounds needed no excuse.
+ */
 export const EXCUSES = {
   lastSecond: "a disk's last second is lost",
   refusedDisk: 'messages are only on a disk that was taken away',

@@ -2,6 +2,10 @@
  * Lists the cells of the sweep of disk faults: each thing that a node stores, with each fault, on a node in each role,
  * at each moment.
  * The method is that of "Redundancy Does Not Imply Fault Tolerance" (FAST 2017).
+ *
+ * The faults are a read error that passes, one that stays, a read that hangs, wrong bytes from an intact disk, a
+ * flipped bit, zeros, a short file and a missing one. Each hits a single server, a follower, a leader, a leader whose
+ * only whole peer is away, and all nodes at once. It begins while they run, or at a start.
  */
 
 /** Where the messages lie that the fault hits. `tail`: in the Raft log, after the last checkpoint. */

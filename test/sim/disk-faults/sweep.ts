@@ -1,6 +1,12 @@
 /**
  * Plays one cell of the sweep of disk faults. While an intact copy exists, every reader must get every message in the
  * end. Otherwise the log must name exactly what is lost, and the command in it must let the readers continue.
+ *
+ * An operator runs the rescue whenever `/healthz` advises it, which a fault that passes must never cause.
+ *
+ * The simulated index has no files, so ../../storage/index-faults.ts damages LevelDB's under real processes. In the
+ * storms of other runs, the fault `readErrors` lets all reads of the log fail or hang for a while, on one node or on
+ * all.
  */
 import assert from 'node:assert/strict';
 import type { StreamLabel } from '../../../src/cluster/types.ts';

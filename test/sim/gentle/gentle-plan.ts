@@ -1,6 +1,17 @@
 /**
  * Draws the plan of a gentle run. Nothing fails in it, so its checkers have few excuses (../excuses.ts), and none if
  * disks only pause.
+ *
+ * Its streams have one to five replicas, in files or in memory, and some runs have a single server.
+ *
+ * In a quarter of the runs, disks only pause for up to 1.5 s (`diskPause`), so no call may fail and no leader may
+ * change. In others they stall for up to 4.5 s (`diskStall`), half of the time with the shortest
+ * `sick_leader_patience`. Calls may fail then, but nothing may be lost or skipped. The exceptions are those of
+ * docs/rare-cases.md, and a node with a lone replica in memory is not restarted.
+ *
+ * Each turn of a server's event loop takes up to some milliseconds in these runs, so a fault can fall between two
+ * slices of the same work. To keep a seed cheap, it has one or two workloads, and only one in ten has the checkers of
+ * causes.
  */
 import { SMALL_CHECKPOINTS } from '../one-world.ts';
 import type { FaultName, Plan, WorkloadName } from '../plan.ts';

@@ -1,6 +1,10 @@
 /**
  * Checks in every run that no message expires early by the true time, which no server knows. It notes when each time was
  * first stamped on an entry, and judges each message that a leader finds expired.
+ *
+ * The models can't do that, because they go by the log's time. Once a clock has been set, this check excuses small
+ * jumps, mirrors, and all that follows the start of a server. ../scenarios/clock-jumps.test.ts also sets clocks by days
+ * at drawn moments, between restarts, handovers and pauses.
  */
 import type { Runtime } from '../../../src/base/runtime.ts';
 import { MIN_CLOCK_JUMP_US } from '../../../src/base/time-limits.ts';

@@ -1,6 +1,10 @@
 /**
  * Makes rare events common, as FoundationDB's `BUGGIFY` does. Each event is something that a caller must handle, and
  * that real faults cause only once in thousands of runs. A seed switches on a few of them while its storms last.
+ *
+ * They include refusals and lost answers of every kind, failed handovers, late syncs and frames, and stalls or deaths
+ * in the middle of a change or of a client's request. After a stall, half of the processes run all overdue timers
+ * before they read, as Node.js does.
  */
 import assert from 'node:assert/strict';
 import { UnavailableError, type UnavailableReason } from '../../../src/base/errors.ts';

@@ -1,6 +1,9 @@
 /**
  * The faults of a node that is sick but alive. Unlike those of a storm, they don't end by themselves: each function
  * begins one, and returns its cure. The links between a node and its clients are never affected.
+ *
+ * A scenario can take them too. Synchronous calls to a stalled disk still return, so only real processes show a blocked
+ * event loop.
  */
 import { pathsOf, starve } from '../faults.ts';
 import type { DiskCalls } from '../machine/volume.ts';

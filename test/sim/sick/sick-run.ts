@@ -2,6 +2,18 @@
  * The middle of a run with sick nodes, in place of the storms. A minority gets faults that last until all timed work is
  * done, so the cluster can't pass by waiting for them to end. It has the time of a failover to adapt. From then on each
  * request to a healthy node must succeed within the time of a handover.
+ *
+ * One node of three, or up to two of five, take most leaderships before they fall ill. A dead node is among the
+ * ailments, to show that the limits are those of an ordinary failure.
+ *
+ * The cluster gets the 2.5 s of a drill to adapt, or 3 s for a sick disk, and even then each publish with an id must be
+ * acknowledged and delivered within that time. Afterwards every request must succeed within 0.5 s. The first publish to
+ * a hibernating stream, and the takeover of a session from the sick node, get 2.5 s. Only thin links are allowed four
+ * times as long for everything.
+ *
+ * These limits also hold for NATS clients at both ends of a cut link, and for those of a node with a sick disk while
+ * they use existing streams. No group may change its leader more than twice for each sick node. At the end the nodes
+ * are cured, and must recover without help.
  */
 import { META_GROUP } from '../../../src/raft/index.ts';
 import type { Client } from '../clients/client.ts';

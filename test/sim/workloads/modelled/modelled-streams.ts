@@ -2,6 +2,14 @@
  * A workload whose streams are compared with reference models. Its clients call a replica directly, so that a model
  * knows the exact moment of each request and delivery. Mirrors, sources, purges and changes of the configuration take
  * the usual way through the cluster.
+ *
+ * The models predict each answer to a publish, each consumer's state after every entry, and what a mirror or source
+ * copies. Nothing may expire, fire or be redelivered early. Sources are added, replaced, removed and given new starts
+ * under all faults, and may neither skip a message nor repeat one of a removed source. ../../sources/ also edits
+ * sources between cuts of a leaf link, against a model of its own.
+ *
+ * In these runs checkpoints, blocks and the steps of a purge are tiny, so that a few seconds reach what takes millions
+ * of messages in production. The inspector sets those sizes through `Machine.factories`.
  */
 import { writeFields } from '../../../../src/base/config/field.ts';
 import { STREAM_FIELDS } from '../../../../src/base/config/stream-fields.ts';
