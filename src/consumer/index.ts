@@ -21,6 +21,18 @@
  * The other folders can be read when needed: config/ checks configurations, pull/ queues pull requests, delivery/ reads
  * and paces messages, order/ keeps order by key, dead/ sends dead letters and brings them back, and drops/ counts the
  * unfinished messages that limits remove.
+ *
+ * A dead letter takes this way, from the last attempt to the other stream:
+ *
+ *     core/dead-letter-outbox.ts            offers the message once the log says that it is dead.
+ *     dead/dead-letter-sender.ts            makes the copy, confirms that this node still leads, and sends it.
+ *     jetstream/dead/dead-letter-route.ts   finds the stream that accepts its subject, and calls that leader.
+ *     dead/dead-letter-intake.ts            stores it there, unless an earlier attempt has.
+ *     core/core.ts                          records the message's end, which frees its key and lets retention remove it.
+ *
+ * After a reset the copies get other ids, so a job that dies again is not taken for a repeat. An expired message that
+ * needs a dead letter is marked as dead, and stays until a later search for expired ones finds it ended
+ * (`expiryGuard`). The way back begins in dead/redrive.ts.
  */
 export type * from './types.ts';
 export * from './config/index.ts';

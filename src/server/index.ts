@@ -13,6 +13,11 @@
  *
  * The rest can be read when needed: rights/ has logins and permissions, tls/ and websocket/ wrap the socket, trace/ logs
  * the protocol, and planned-close.ts ends the connections of a server that stops.
+ *
+ * MQTT devices and leaf links use the same transport with parsers of their own (transport/transport-kinds.ts), and each
+ * port is a row in config/listeners/listeners.ts. The cluster port accepts its own sockets to enforce the bounds of its
+ * row, and then hands them to gRPC. A client counts as a connection only after its TLS handshake. A reload builds all
+ * new TLS contexts first, and switches to them only if none failed.
  */
 export type { OtherServers } from './account-clients.ts';
 export { AccountTraffic, noTotals } from './account-traffic.ts';

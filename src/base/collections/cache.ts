@@ -1,6 +1,9 @@
 /**
  * A map that evicts its oldest entries beyond a limit, in number or in bytes. Reading an entry costs one look-up and
  * does not renew it; setting it again does.
+ *
+ * `lru-cache` would add 2.5 ms to every start, and take 1.4 KB for each cache, of which a stream has several. It also
+ * refuses an entry above its limit, which a reader needs to make progress.
  */
 
 /** Finding the oldest entry of a `Map` is slow after many deletions, so an eviction frees this part of the limit too. */

@@ -7,6 +7,16 @@
  * looks regularly, and whenever the budget reports that much was allocated. Garbage must not count, so the pressure
  * rises only after a collection that the guard has asked for. Neither the kernel nor V8's limit waits for one, so a
  * process that is far into either reserve stops for a collection, and what is left then counts at once.
+ *
+ * The kernel counts a buffer until V8 has collected it, and V8 doesn't know the cgroup's limit. So the guard asks for a
+ * collection when memory has grown quickly, and near the limit it measures every 10 ms. Only a process with a small
+ * heap stops for one, once a quarter of its reserve is used. That threshold counts all resident memory, whereas the
+ * pressure leaves out part of what the allocator retains. If the heap has shrunk, V8 then also returns its unused
+ * pages.
+ *
+ * Memory that glibc has once added to its heap tends to stay resident, so bin/millrace has more buffers mapped
+ * separately. Compression runs in small pieces on the main thread, because buffers that other threads allocate are
+ * freed too late.
  */
 import type { MemoryBudget } from '../../base/memory/memory-budget.ts';
 import type { Logger } from '../../base/logger.ts';

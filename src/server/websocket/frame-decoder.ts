@@ -1,6 +1,9 @@
 /**
  * Decodes a client's WebSocket frames, however the bytes are split. The payloads in one chunk are joined and passed on
  * as they arrive, so frames may have any size. Only compressed messages are collected, into pieces.
+ *
+ * A client may send all that it buffered while offline as one frame, and a library would collect that before the parser
+ * sees a byte. Compressed input is inflated no faster than the parser takes it, so a small frame can't fill the memory.
  */
 import { PIECE_BYTES } from './compression.ts';
 import {

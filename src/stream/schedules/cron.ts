@@ -5,6 +5,9 @@
  * When clocks change, the rule is that of cron(8). A pattern with fixed times of day matches at the change if one of
  * them is skipped, and only in the first pass of a repeated hour. Any other pattern follows the clock, so it keeps its
  * rhythm. Differs from the reference server, where all patterns follow the clock.
+ *
+ * `croner` and `cron-parser` accept other patterns than the reference server, and every replica must accept the same
+ * ones in every version.
  */
 import { Cache } from '../../base/collections/cache.ts';
 import { DAY_MS, SECOND_MS } from '../../base/time/units.ts';
