@@ -15,7 +15,7 @@
  *     requests/api-gateway.ts         passes an API call to the node that must answer it, where api/ handles it.
  *
  * dead/ carries dead letters between streams. upkeep/ has the work around the requests: storage limits, advisories, and
- * moving leaders and replicas. docs/internals/publish.md and pull.md each follow one request through the code.
+ * moving leaders and replicas. docs/internals/publish.md, pull.md and get.md each follow one request.
  */
 export { AckBorders } from './consume/ack-borders.ts';
 export { JetStreamService } from './jetstream-service.ts';
