@@ -9,7 +9,7 @@
  * history/ samples rates and backlogs from the server's start, and the rest of the console is loaded by its first
  * request. Each node reports the streams that it leads (console/views.ts), and the one that serves the page combines
  * them (console/gathering.ts). Actions go to the JetStream API as the user who is logged in (console/user-session.ts).
- * The page itself is src/console/, which the build bundles with uPlot. It shares only shapes.ts with the server.
+ * The page itself is src/console/, which the build bundles with uPlot. Its shapes.ts has the types of the JSON.
  */
 import type { MonitoringServer } from './http.ts';
 

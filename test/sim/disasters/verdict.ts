@@ -13,8 +13,8 @@ import { COPIES } from './followers.ts';
 import { type Ack, type Ledger, pathOf } from './ledger.ts';
 
 /**
- * The limits that docs/recovery.md and docs/rare-cases.md state. Nothing else excuses a loss, and a long run fails unless
- * two thirds of its rounds needed no excuse.
+ * The limits that docs/recovery.md and docs/rare-cases.md state. Nothing else excuses a loss, and a long run fails
+ * unless two thirds of its rounds needed no excuse.
  */
 export const EXCUSES = {
   lastSecond: "a disk's last second is lost",
