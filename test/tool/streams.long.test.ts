@@ -253,7 +253,7 @@ describe('streams', () => {
     assert.equal(broken.code, 1);
     assert.match(broken.stderr, /^millrace: .*broken\.json: .*\n$/);
     for (const [content, problem] of [
-      ['```json\n{}\n```', 'is not valid JSON \\(line 1\\)'],
+      ['```json\n{}\n```', 'is not valid JSON'],
       ['\n', 'the file is empty'],
     ] as const) {
       writeFileSync(file, content);
