@@ -38,19 +38,20 @@ const jetStreamBatchLimits = section<JetStreamDraft>(rowsOf(BATCH_LIMITS));
 
 const jetStreamLimits = section<JetStreamDraft>([
   ...rowsOf(JETSTREAM_LIMITS),
-  ['batch', nested(jetStreamBatchLimits, (draft) => draft)],
+  ['batch', nested(jetStreamBatchLimits, (draft) => draft)], // See [`jetstream.limits.batch`](#jetstreamlimitsbatch).
 ]);
 
 export const jetStream = section<JetStreamDraft>([
   ...rowsOf(JETSTREAM),
-  ['enabled enable', set('enabled', flag)],
-  ['store_dir store storedir', set('storeDir', text)],
-  ['limits', nested(jetStreamLimits, (draft) => draft)],
+  ['enabled enable', set('enabled', flag)], // Switches JetStream on.
+  ['store_dir store storedir', set('storeDir', text)], // The server stores its data in the subdirectory `jetstream`.
+  ['limits', nested(jetStreamLimits, (draft) => draft)], // See [`jetstream.limits`](#jetstreamlimits).
   ['max_outstanding_catchup max_buffered_msgs max_buffered_size request_queue_limit info_queue_limit', inert()],
   ['meta_compact meta_compact_size meta_compact_sync max_concurrent_io extension_hint', inert()],
-  ['encryption_key key ek', set('encryptionKey', text)],
+  ['encryption_key key ek', set('encryptionKey', text)], // Key for [encryption at rest](encryption.md).
+  /** The previous key, while the key is changed. */
   ['prev_encryption_key prev_ek prev_key', set('previousEncryptionKey', text)],
-  ['cipher', set('cipher', cipher)],
+  ['cipher', set('cipher', cipher)], // `chacha` for ChaCha20-Poly1305, or `aes` for AES-256-GCM.
   ['tpm', unsupported('remove it, and set `key`, such as from an environment variable')],
 ]);
 
@@ -83,10 +84,10 @@ function jetStreamOption(draft: OptionsDraft, reading: Reading): void {
 }
 
 export const cluster = section<ClusterDraft>([
-  ['name', set('name', nameText('cluster name'))],
-  ['listen', listen],
-  ['host net', set('host', text)],
-  ['port', set('port', port)],
+  ['name', set('name', nameText('cluster name'))], // Needed for JetStream in a cluster.
+  ['listen', listen], // Address for other servers; without a port there is no cluster.
+  ['host net', set('host', text)], // Host part of `listen`.
+  ['port', set('port', port)], // Port part of `listen`; `-1`: any free port.
   ...rowsOf(CLUSTER),
   ['pool_size accounts compression connect_retries connect_backoff write_deadline write_timeout', inert()],
   ['permissions', unsupported()],
@@ -137,16 +138,23 @@ function consoleLevel(reading: Reading): ConsoleLevel | undefined {
 export const topLevel = section<OptionsDraft>([
   ...rowsOf({ ...SERVER, ...LIMITS }).map(([names, handler]) => [names, located(handler, firstName(names))] as const),
   ...rowsOf(LOG).map(([names, handler]) => [names, within<OptionsDraft, 'log'>('log', handler)] as const),
-  ['listen', listen],
-  ['http', http],
-  ['http_port monitor_port', set('httpPort', port)],
+  ['listen', listen], // Address for clients.
+  ['http', http], // Address for monitoring and metrics.
+  ['http_port monitor_port', set('httpPort', port)], // `http` as a port number.
+  /** Address for monitoring over TLS, with the certificate of `tls`; excludes `http`. */
   ['https', located(https, 'https')],
-  ['https_port', located(set('httpsPort', port), 'https')],
-  ['http_base_path', set('httpBasePath', text)],
+  ['https_port', located(set('httpsPort', port), 'https')], // `https` as a port number.
+  ['http_base_path', set('httpBasePath', text)], // Prefix of all paths.
+  /**
+   * `["https://dashboard.example", …]`: [web pages that may read monitoring](monitoring.md#browsers-and-proxies);
+   * `"*"`: all.
+   */
   ['http_allowed_origins', set('httpAllowedOrigins', origins)],
+  /** Web console: `off`, `view`, `messages` or `actions`, see [the console](console.md). */
   ['console', located(set('console', consoleLevel), 'console')],
-  ['store_dir storedir', located(set('storeDir', text), 'store_dir')],
-  ['jetstream', located(jetStreamOption, 'jetstream')],
+  ['store_dir storedir', located(set('storeDir', text), 'store_dir')], // Same as `jetstream.store_dir`.
+  ['jetstream', located(jetStreamOption, 'jetstream')], // A switch, or see [`jetstream`](#jetstream).
+  /** See [`cluster`](#cluster). */
   [
     'cluster',
     located(
@@ -154,14 +162,21 @@ export const topLevel = section<OptionsDraft>([
       'cluster',
     ),
   ],
+  /** See [`websocket`](#websocket). */
   ['websocket ws', nested(webSocket, (draft: OptionsDraft, position) => Object.assign(draft.webSocket, { position }))],
+  /** See [`mqtt`](#mqtt). */
   ['mqtt', unlessFalse(nested(mqtt, (draft, position) => Object.assign(draft.mqtt, { position })))],
 
-  ['authorization', authorizationOption],
-  ['accounts', accountsOption],
+  ['authorization', authorizationOption], // See [`authorization`](#authorization).
+  ['accounts', accountsOption], // A list of names, or `{ NAME { … } }`, see [`accounts.NAME`](#accountsname).
+  /** Account whose users see all servers. */
   ['system_account system sys_acc', within('security', set('systemAccount', text))],
+  /**
+   * Without `system_account` and JetStream, the server has no system account: it publishes no events, and answers no
+   * `$SYS` requests.
+   */
   ['no_system_account no_system no_sys_acc', within('security', set('noSystemAccount', flag))],
-  ['no_auth_user', within('security', set('noAuthUser', text))],
+  ['no_auth_user', within('security', set('noAuthUser', text))], // Clients without credentials log in as this user.
 
   // Accepted without effect: these options tune Go, or the transport and the logs of the reference server.
   ['prof_port prof_block_rate disable_sublist_cache no_sublist_cache', inert()],
@@ -171,11 +186,14 @@ export const topLevel = section<OptionsDraft>([
   // Refused, because ignoring them would affect security, or would silently drop a listener or a feature.
   ['ocsp ocsp_cache', unsupported()],
   ...operatorRows,
-  ['auth_callout proxies proxy_protocol', unsupported()],
+  ['auth_callout proxies proxy_protocol', unsupported()], // `auth_callout` belongs in `authorization`.
+  /** See [`leafnodes`](#leafnodes). */
   [
     'leaf leafnodes',
     nested(leafNodes, (draft: OptionsDraft, position) => Object.assign(draft.leafNodes, { position })),
   ],
+  /** Only for a single cluster, see [`gateway`](#gateway). */
   ['gateway', unlessFalse(nested(gateway, (draft, position) => Object.assign(draft.gateway, { position })))],
+  /** Rewrites the subjects of published messages; see [`mappings`](#mappings). */
   ['mappings maps', within('security', set('mappings', mappings))],
 ]);

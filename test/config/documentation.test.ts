@@ -1,24 +1,34 @@
-/** Compares docs/configuration.md with what the server reads: names of options, defaults, what a reload takes, and flags. */
+/**
+ * Compares docs/configuration.md with what the server reads: options and their meanings, defaults, what a reload takes,
+ * and flags. `UPDATE=1` rewrites the tables of options, for `npm run format` to lay out.
+ */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseFlags } from '../../src/node/cli/flags.ts';
 import { usage } from '../../src/node/cli/usage.ts';
 import { ConfigError, planReload, type ServerOptions } from '../../src/config/index.ts';
+import { topLevel } from '../../src/config/schema.ts';
 import { readManualPage } from '../harness/manual-page.ts';
 import { load } from './fixture.ts';
+import { SECTIONS } from './option-rows.ts';
+import { codeIn, TO_FILL_IN, withOptionTables } from './option-tables.ts';
 
-const ROOT = join(import.meta.dirname, '..', '..');
-const SOURCES = join(ROOT, 'src', 'config');
-const PAGE = readManualPage(join(ROOT, 'docs', 'configuration.md'));
+const FILE = join(import.meta.dirname, '..', '..', 'docs', 'configuration.md');
+const PAGE = readManualPage(FILE);
 
-/** One table of options, in the page or in the source. */
-interface OptionTable {
-  readonly title: string;
-  /** Options without effect, and refused ones, have that in front of their name. */
-  readonly names: ReadonlySet<string>;
-}
+test('the rows that are read from the source are those that the server has', () => {
+  const names = SECTIONS.get('topLevel in src/config/schema.ts')!.flatMap((row) => row.names);
+  assert.deepEqual(names, [...topLevel.keys()]);
+});
+
+test('docs/configuration.md has every option with the comment of its row, and no other', () => {
+  const expected = withOptionTables(PAGE);
+  if (process.env['UPDATE'] === '1') writeFileSync(FILE, expected);
+  else assert.ok(PAGE === expected, 'run "UPDATE=1 npm test -- config/documentation && npm run format"');
+  assert.ok(!expected.includes(TO_FILL_IN), `fill in the cells of docs/configuration.md that say ${TO_FILL_IN}`);
+});
 
 interface Row {
   /** The block that the option belongs to, such as `jetstream.limits`; empty: top level. */
@@ -28,115 +38,18 @@ interface Row {
   readonly reload: string;
 }
 
-const REFUSED = 'Refused: ';
-const INERT = 'Accepted without effect: ';
-/** Rows such as "| `a`, `b` | | **refused** |". */
-const MARKED = /\| \*\*(refused|ignored)\*\*/;
-
-function codeIn(text: string): string[] {
-  return [...text.matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
-}
-
-/** Tables whose second row is `|---|…`. Those of the top level stand under several headings, and are one. */
-function readPage(): { readonly tables: readonly OptionTable[]; readonly rows: readonly Row[] } {
-  const tables: (OptionTable & { readonly names: Set<string> })[] = [];
+/** Returns the options in the tables that have a column "Reload". */
+function readRows(): Row[] {
   const rows: Row[] = [];
-  const topLevel = { title: 'the tables of the top level', names: new Set<string>() };
   let path = '';
-  let table: (typeof tables)[number] | undefined;
-  const options = PAGE.slice(PAGE.indexOf('## Server and clients'), PAGE.indexOf('\n## Flags'));
-  for (const line of options.split('\n')) {
-    const heading = /^##+ (.*)$/.exec(line)?.[1];
-    const mark = MARKED.exec(line)?.[1];
-    const cells = line.split('|').map((cell) => cell.trim());
-    if (heading !== undefined) {
-      path = codeIn(heading)[0] ?? '';
-      table = undefined;
-    } else if (mark !== undefined) {
-      const kind = mark === 'ignored' ? INERT : REFUSED;
-      for (const name of codeIn(cells[1]!)) table!.names.add(`${kind}${name}`);
-    } else if (line.startsWith('|---')) {
-      continue;
-    } else if (line.startsWith('| `') && table !== undefined && !/\| (Default|Meaning) \|/.test(line)) {
-      for (const name of codeIn(cells[1]!)) {
-        table.names.add(name);
-        if (cells.length > 5) rows.push({ path, name, fallback: cells[2]!, reload: cells[3]! });
-      }
-    } else if (line.startsWith('| ')) {
-      table = path === '' ? topLevel : { title: `"${path}", ${line}`, names: new Set() };
-      if (!tables.includes(table)) tables.push(table);
-    }
+  for (const line of PAGE.slice(0, PAGE.indexOf('\n## Flags')).split('\n')) {
+    if (line.startsWith('#')) path = codeIn(line)[0] ?? '';
+    const [names = '', fallback = '', reload = '', meaning] = line.split(' | ');
+    if (meaning === undefined || meaning.startsWith('**')) continue;
+    for (const name of codeIn(names)) rows.push({ path, name, fallback, reload });
   }
-  return { tables, rows };
+  return rows;
 }
-
-/**
- * The sections in the source, as they are written there: each name of a row stands in its first string. A section also
- * has the options of the tables that it passes to `rowsOf`.
- */
-function readSources(): readonly OptionTable[] {
-  const paths = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'));
-  const files = paths.map((file) => ({ file, text: readFileSync(join(SOURCES, file), 'utf8') }));
-  const all = files.map(({ text }) => text).join('');
-  const namesInTable = (table: string): string[] => {
-    const rows = new RegExp(`const ${table} = \\{\n([^]*?)\n\\};`).exec(all)![1]!;
-    return [...rows.matchAll(/\boption(?:al)?\(\s*'([^']+)'/g)].flatMap((row) => row[1]!.split(' '));
-  };
-  const namesIn = (source: string): string[] => [
-    ...source.split(/\[\s*(?='[a-z0-9_ ]+',\s)/).flatMap((row) => {
-      const kind = row.includes('unsupported(') ? REFUSED : row.includes('inert()') ? INERT : '';
-      return (/^'([^']+)'/.exec(row)?.[1]!.split(' ') ?? []).map((name) => `${kind}${name}`);
-    }),
-    ...[...source.matchAll(/rowsOf\(([^)]+)\)/g)].flatMap((call) => call[1]!.match(/[A-Z_]+/g)!.flatMap(namesInTable)),
-    ...[...source.matchAll(/\.\.\.(\w+Rows)\b/g)].flatMap(([, rows]) =>
-      namesIn(new RegExp(`const ${rows!}.* = \\[([^]*?)\n\\];`).exec(all)![1]!),
-    ),
-  ];
-  return files.flatMap(({ file, text }) =>
-    [...text.matchAll(/= section(?:<.*?>)?\((.*\);\n|[^]*?\n\s*\]\);)/g)].map((match) => ({
-      title: `src/config/${file}`,
-      names: new Set(namesIn(match[1]!)),
-    })),
-  );
-}
-
-function without(names: ReadonlySet<string>, others: ReadonlySet<string>): string[] {
-  return [...names].filter((name) => !others.has(name));
-}
-
-/** The table of `others` that differs least from `table`. */
-function closest(table: OptionTable, others: readonly OptionTable[]): OptionTable {
-  const distance = ({ names }: OptionTable): number =>
-    without(names, table.names).length + without(table.names, names).length;
-  return others.reduce((best, other) => (distance(other) < distance(best) ? other : best));
-}
-
-test('docs/configuration.md names every option, and no other', () => {
-  const { tables } = readPage();
-  const sources = readSources();
-  assert.ok(sources.length > 20, 'the tables of options in src/config were found');
-  const wrong: string[] = [];
-  for (const source of sources) {
-    const table = closest(source, tables);
-    if (without(source.names, table.names).length === source.names.size) {
-      const names = [...source.names].join(', ');
-      wrong.push(
-        `${source.title} has a block that docs/configuration.md lacks. Add a heading and a table for ${names}`,
-      );
-      continue;
-    }
-    for (const name of without(source.names, table.names)) {
-      const row = name.includes(': ') ? name : `| \`${name}\` | its default | yes or restart | what it does |`;
-      wrong.push(
-        `${source.title} has "${name}". Add to docs/configuration.md, under ${table.title}, a row like: ${row}`,
-      );
-    }
-    for (const name of without(table.names, source.names)) {
-      wrong.push(`${source.title} has no "${name}". Remove it from docs/configuration.md, under ${table.title}`);
-    }
-  }
-  assert.deepEqual(wrong, []);
-});
 
 /** Blocks whose options can be tried one by one, and what must stand beside them. */
 const SURROUNDINGS: Readonly<Record<string, (option: string) => string>> = {
@@ -166,7 +79,7 @@ function isSame(a: ServerOptions, b: ServerOptions): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-const TRIABLE = readPage().rows.filter(({ path }) => SURROUNDINGS[path] !== undefined);
+const TRIABLE = readRows().filter(({ path }) => SURROUNDINGS[path] !== undefined);
 
 test('defaults in docs/configuration.md are those of the server', () => {
   const wrong: string[] = [];
@@ -205,5 +118,5 @@ test('docs/configuration.md has the flags of the server, and no others', () => {
   const documented = new Set(codeIn(flags).filter((code) => /^--?[a-zA-Z_]+$/.test(code)));
   for (const flag of documented) assert.doesNotThrow(() => parseFlags([flag, '1']), flag);
   const known = new Set([...usage('millrace').matchAll(/(?<=[\s,(])--?[a-zA-Z_]+/g)].map(([flag]) => flag));
-  assert.deepEqual(without(known, documented), [], 'flags of --help that docs/configuration.md lacks');
+  assert.deepEqual([...known.difference(documented)], [], 'flags of --help that docs/configuration.md lacks');
 });

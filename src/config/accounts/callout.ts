@@ -11,11 +11,11 @@ export const CALLOUT_SUBJECT = '$SYS.REQ.USER.AUTH';
 type Draft = { -readonly [K in keyof CalloutOptions]?: CalloutOptions[K] };
 
 const calloutSection = section<Draft>([
-  ['issuer', set('issuer', text)],
-  ['account acc', set('account', text)],
-  ['auth_users users', set('users', texts)],
-  ['xkey key', set('xkey', text)],
-  ['allowed_accounts', set('allowedAccounts', texts)],
+  ['issuer', set('issuer', text)], // Public key of the account that signs the answers.
+  ['account acc', set('account', text)], // Account in which the service listens.
+  ['auth_users users', set('users', texts)], // Users that log in without the service, such as the service itself.
+  ['xkey key', set('xkey', text)], // Public curve key that encrypts requests.
+  ['allowed_accounts', set('allowedAccounts', texts)], // Accounts that clients may be put into.
 ]);
 
 export const callout: Reader<CalloutOptions> = ({ name, value, position, problems }) => {

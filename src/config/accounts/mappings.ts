@@ -21,9 +21,9 @@ const percent: Reader<number> = ({ value, position, problems }) => {
 };
 
 const destinationSection = section<DestinationDraft>([
-  ['dest destination', set('subject', text)],
-  ['weight', set('percent', percent)],
-  ['cluster', set('cluster', text)],
+  ['dest destination', set('subject', text)], // Subject to publish to instead.
+  ['weight', set('percent', percent)], // Share of the messages.
+  ['cluster', set('cluster', text)], // Applies only on servers of this cluster.
 ]);
 
 /** Reads `mappings { SOURCE: DESTINATION | { … } | [{ … }, …] }`. */

@@ -27,8 +27,8 @@ const sampling: Reader<number> = ({ value, position, problems }) => {
 };
 
 const traceSection = section<Draft<AccountTraceOptions>>([
-  ['dest', set('destination', destination)],
-  ['sampling', set('sampling', sampling)],
+  ['dest', set('destination', destination)], // Subject.
+  ['sampling', set('sampling', sampling)], // Share of those messages to trace.
 ]);
 
 /** Reads a subject, or a map with `dest` and `sampling`. */

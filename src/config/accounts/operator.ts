@@ -110,12 +110,16 @@ function option<Key extends keyof OperatorDraft>(
 
 /** Options at the top level of the configuration. */
 export const operatorRows: readonly (readonly [string, OptionHandler<{ readonly operator: OperatorDraft }>])[] = [
+  /** JWT of the operator, or a file with it. */
   ['operator operators root roots root_operator root_operators', option('operators', operators)],
+  /** Public keys of operators, in the place of `operator`. */
   ['trusted trusted_keys', option('trustedKeys', operatorKeys)],
+  /** Where accounts come from: `MEMORY`, `URL("…")`, or see [`resolver`](#resolver). A reload can change a URL. */
   ['resolver account_resolver accounts_resolver', option('resolver', resolver)],
-  ['resolver_preload', option('preload', preload)],
-  ['resolver_pinned_accounts', option('pinnedAccounts', texts)],
-  ['default_sentinel', option('sentinel', text)],
+  ['resolver_preload', option('preload', preload)], // `{ ACCOUNT_KEY: JWT }`.
+  ['resolver_pinned_accounts', option('pinnedAccounts', texts)], // Accounts whose clients may connect.
+  ['default_sentinel', option('sentinel', text)], // JWT to use for clients that send none.
+  /** See [`tls`](#tls): authorities and certificate for a resolver with an `https` URL. */
   ['resolver_tls', option('resolverTls', dialingTls)],
 ];
 

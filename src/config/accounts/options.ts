@@ -96,16 +96,14 @@ export interface DirectoryResolverOptions {
 const count = integer({ min: -1 });
 const size = storageSize({ min: -1 });
 
+/** -1: the account has no limit, and only the server's applies. */
 export const ACCOUNT_LIMITS = {
-  /** -1: the server's limit applies. */
-  maxPayloadBytes: option('max_payload max_pay', count, -1),
-  maxSubscriptions: option('max_subscriptions max_subs', count, -1),
-  /**
-   * Maximum number of clients of the account: on this server, or with an operator in the whole cluster. -1: any number.
-   */
+  maxPayloadBytes: option('max_payload max_pay', count, -1), // Largest message.
+  maxSubscriptions: option('max_subscriptions max_subs', count, -1), // Per client.
+  // A limit from signed claims counts for the whole cluster.
+  /** Clients on each server. */
   maxConnections: option('max_connections max_conn', count, -1),
-  /** Maximum number of leaf links of other servers to the account on this server. -1: any number. */
-  maxLeafNodes: option('max_leafnodes max_leafs', count, -1),
+  maxLeafNodes: option('max_leafnodes max_leafs', count, -1), // Leaf links on each server.
 };
 
 export interface AccountOptions extends ValuesOf<typeof ACCOUNT_LIMITS> {
@@ -244,14 +242,15 @@ export interface ResponseOptions {
 
 /** JetStream limits of an account. -1: no limit. */
 export const ACCOUNT_JETSTREAM = {
-  maxMemoryBytes: option('max_memory max_mem mem memory', size, -1),
+  maxMemoryBytes: option('max_memory max_mem mem memory', size, -1), // Size of all memory streams, replicas counted.
+  /** Size of all file streams, replicas counted. */
   maxStorageBytes: option('max_file max_store max_disk store disk', size, -1),
-  maxStreams: option('max_streams streams', count, -1),
-  /** Maximum number of consumers per stream. */
-  maxConsumers: option('max_consumers consumers', count, -1),
-  maxAckPending: option('max_ack_pending', count, -1),
-  memoryMaxStreamBytes: option('mem_max_stream_bytes memory_max_stream_bytes', size, -1),
-  storageMaxStreamBytes: option('disk_max_stream_bytes store_max_stream_bytes', size, -1),
+  maxStreams: option('max_streams streams', count, -1), // Number of streams.
+  maxConsumers: option('max_consumers consumers', count, -1), // Per stream.
+  maxAckPending: option('max_ack_pending', count, -1), // Per consumer.
+  memoryMaxStreamBytes: option('mem_max_stream_bytes memory_max_stream_bytes', size, -1), // Size of one memory stream.
+  storageMaxStreamBytes: option('disk_max_stream_bytes store_max_stream_bytes', size, -1), // Size of one file stream.
+  /** `true`: each stream must have `max_bytes`. */
   maxBytesRequired: option('max_bytes_required max_stream_bytes max_bytes', flag, false),
 };
 

@@ -27,14 +27,15 @@ export interface ServerLogin {
 }
 
 const authorization = section<Login>([
-  ['user username', set('user', text)],
-  ['pass password', set('password', secret)],
-  ['token', set('token', secret)],
-  ['timeout', set('timeoutMs', timeout)],
+  ['user username', set('user', text)], // The only user.
+  ['pass password', set('password', secret)], // Its password.
+  ['token', set('token', secret)], // A token in place of user and password.
+  ['timeout', set('timeoutMs', timeout)], // Seconds, or a duration; a change needs a restart.
 ]);
 
 export const ownLoginRows: readonly (readonly [names: string, handler: OptionHandler<OwnLoginDraft>])[] = [
-  ['no_auth_user', set('noAuthUser', text)],
+  ['no_auth_user', set('noAuthUser', text)], // Clients without credentials log in as this user.
+  /** Replaces the server's single user or token; see [its options](#a-listeners-authorization). */
   ['authorization authentication', nested(authorization, (draft: OwnLoginDraft) => draft.login)],
 ];
 

@@ -45,8 +45,8 @@ function subjects(mayNameQueue: boolean): Reader<readonly string[]> {
 function rules(mayNameQueue: boolean): Reader<SubjectRules> {
   const list = subjects(mayNameQueue);
   const lists = section<Draft<SubjectRules>>([
-    ['allow', set('allow', list)],
-    ['deny', set('deny', list)],
+    ['allow', set('allow', list)], // The allowed subjects; an empty list is refused.
+    ['deny', set('deny', list)], // Takes precedence over `allow`.
   ]);
   return (reading) => {
     const draft: Draft<SubjectRules> = {};
@@ -57,7 +57,9 @@ function rules(mayNameQueue: boolean): Reader<SubjectRules> {
 }
 
 const responseSection = section<Draft<ResponseOptions>>([
+  /** Most replies to one request. */
   ['max max_msgs max_messages max_responses', set('max', integer({ min: Number.MIN_SAFE_INTEGER }))],
+  /** Time limit for the replies. */
   ['expires expiration ttl', set('expiresMs', duration({ min: Number.MIN_SAFE_INTEGER }))],
 ]);
 
@@ -92,8 +94,13 @@ function readResponses({ name, value, problems }: Reading): Draft<ResponseOption
 }
 
 const permissionSection = section<Draft<PermissionOptions>>([
-  ['pub publish import', set('publish', rules(false))],
+  ['pub publish import', set('publish', rules(false))], // A subject, a list, or `{ allow, deny }`.
+  /**
+   * A subject, a list, or `{ allow, deny }`. `"subject queue"` applies only to members of that queue group, whose name
+   * may have wildcards.
+   */
   ['sub subscribe export', set('subscribe', rules(true))],
+  /** Received requests may be answered; a switch, or see below. */
   ['publish_allow_responses allow_responses allow_response', responses],
 ]);
 

@@ -12,14 +12,14 @@ const DEFAULT_CACHED = 1000;
 type ResolverDraft = Draft<DirectoryResolverOptions> & { type?: string };
 
 const resolverSection = section<ResolverDraft>([
-  ['type', set('type', text)],
-  ['dir', set('directory', text)],
-  ['allow_delete', set('allowDelete', flag)],
-  ['hard_delete', set('hardDelete', flag)],
-  ['interval', set('syncMs', duration({ min: 1 }))],
-  ['timeout', set('timeoutMs', duration({ min: 1 }))],
-  ['ttl', set('keepMs', duration({ min: 1 }))],
-  ['limit', set('limit', integer({}))],
+  ['type', set('type', text)], // `memory` and `full` keep all accounts; `cache` keeps those that were used.
+  ['dir', set('directory', text)], // Directory of the accounts' files.
+  ['allow_delete', set('allowDelete', flag)], // For `full`: allows deleting accounts.
+  ['hard_delete', set('hardDelete', flag)], // For `full`: also removes the files of deleted accounts.
+  ['interval', set('syncMs', duration({ min: 1 }))], // For `full`: time between comparisons with other servers.
+  ['timeout', set('timeoutMs', duration({ min: 1 }))], // Time limit for another server's answer.
+  ['ttl', set('keepMs', duration({ min: 1 }))], // For `cache`: time that an account is kept.
+  ['limit', set('limit', integer({}))], // Accounts that are kept; `0`: any number.
 ]);
 
 export const resolver: Reader<ResolverOptions> = (reading) => {

@@ -69,13 +69,14 @@ export function emptySecurity(): SecurityDraft {
 }
 
 const authorization = section<SecurityDraft>([
-  ['user username', set('user', text)],
-  ['pass password', set('password', secret)],
-  ['token', set('token', secret)],
-  ['timeout', set('timeoutMs', timeout)],
-  ['users', within('users', users)],
+  ['user username', set('user', text)], // The only user.
+  ['pass password', set('password', secret)], // Plain, or a bcrypt hash.
+  ['token', set('token', secret)], // A token that clients send in place of user and password.
+  ['timeout', set('timeoutMs', timeout)], // Seconds, or a duration, in which a client must log in.
+  ['users', within('users', users)], // A list, see [`users`](#users).
+  /** Permissions of users that have none of their own. */
   ['permissions permission default_permissions default_permission', set('permissions', permissions)],
-  ['auth_callout auth_hook', set('callout', callout)],
+  ['auth_callout auth_hook', set('callout', callout)], // A service decides about logins; a change needs a restart.
   ['proxy_required', unsupported()],
 ]);
 
@@ -116,14 +117,16 @@ function accountNkey(_draft: AccountDraft, reading: Reading): void {
 const accountLimits = section(rowsOf(ACCOUNT_LIMITS));
 
 const account = section<AccountDraft>([
-  ['users', within('users', users)],
-  ['jetstream', jetStreamOfAccount],
-  ['limits', nested(accountLimits, (draft: AccountDraft) => draft.limits)],
-  ['exports', within('exports', readExports)],
-  ['imports', within('imports', readImports)],
-  ['mappings maps', set('mappings', mappings)],
+  ['users', within('users', users)], // See [`users`](#users).
+  ['jetstream', jetStreamOfAccount], // A switch, or limits, see below.
+  ['limits', nested(accountLimits, (draft: AccountDraft) => draft.limits)], // See below.
+  ['exports', within('exports', readExports)], // Subjects offered to other accounts, see below.
+  ['imports', within('imports', readImports)], // Subjects of other accounts, see below.
+  ['mappings maps', set('mappings', mappings)], // See [`mappings`](#mappings).
+  /** Permissions of users that have none of their own. */
   ['default_permissions default_permission', set('permissions', permissions)],
-  ['nkey', accountNkey],
+  ['nkey', accountNkey], // Public key, for tools.
+  /** Subject for traces of messages whose `traceparent` asks for one, or `{ dest, sampling }`. */
   ['trace_dest msg_trace', set('trace', accountTrace)],
 ]);
 

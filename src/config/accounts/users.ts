@@ -19,12 +19,13 @@ const connectionTypes: Reader<readonly ConnectionType[]> = (reading) => {
 type UserDraft = Draft<UserOptions> & { nkey?: string };
 
 const userSection = section<UserDraft>([
-  ['user username', set('user', text)],
+  ['user username', set('user', text)], // Name of the user.
   // Without this key a user needs no password, and its name only chooses the account.
-  ['pass password', set('password', secret)],
-  ['permissions permission authorization', set('permissions', permissions)],
+  ['pass password', set('password', secret)], // Plain, or a bcrypt hash.
+  ['permissions permission authorization', set('permissions', permissions)], // See [`permissions`](#permissions).
+  /** Such as `["STANDARD", "WEBSOCKET"]`. */
   ['allowed_connection_types connection_types clients', set('connectionTypes', connectionTypes)],
-  ['nkey', set('nkey', text)],
+  ['nkey', set('nkey', text)], // Public key, instead of name and password.
   ['proxy_required', unsupported()],
 ]);
 

@@ -22,16 +22,17 @@ export interface GatewayDraft {
 }
 
 const remote = section<RemoteDraft>([
-  ['name', set('name', text)],
-  ['url urls', set('urls', texts)],
+  ['name', set('name', text)], // Must be the name of this cluster, unless all addresses are this server's.
+  ['url urls', set('urls', texts)], // Addresses; a loopback address with the port of `gateway` is this server's.
   ['tls', inert()],
 ]);
 
 export const gateway = section<GatewayDraft>([
-  ['name', set('name', nameText('gateway name'))],
+  ['name', set('name', nameText('gateway name'))], // Name of the cluster, if `cluster` has none.
+  /** Only used to recognise this server's own entry in `gateways`. */
   ['listen', set('port', (reading) => address(reading)?.port)],
-  ['port', set('port', port)],
-  ['gateways', remotes],
+  ['port', set('port', port)], // Port part of `listen`.
+  ['gateways', remotes], // See [`gateway.gateways`](#gatewaygateways).
   ['host net advertise authorization tls connect_retries connect_backoff', inert()],
   ['reject_unknown reject_unknown_cluster write_deadline write_timeout', inert()],
 ]);

@@ -35,59 +35,61 @@ const LEAST_MIN_VERSION = [2, 8, 0];
 const interval = duration({ min: 1, seconds: 'allowed' });
 
 const LEAF_NODES = {
-  /** Shortest time between the end of a link and the next attempt. */
+  /** Pause between rounds of attempts. */
   reconnectMs: option('reconnect reconnect_delay reconnect_interval', interval, 1000),
-  dialTimeoutMs: option('dial_timeout', interval, 1000),
-  /** Servers with older versions are refused. */
-  minVersion: optional('min_version minimum_version', minVersion),
-  /** Whether linked servers are not told about the interest of one another. */
+  dialTimeoutMs: option('dial_timeout', interval, 1000), // First time limit for connecting.
+  minVersion: optional('min_version minimum_version', minVersion), // Older servers are refused.
+  /** Spokes don't see each other's subscriptions; also applies to `remotes`. */
   isolate: option('isolate_leafnode_interest isolate', flag, false),
-  /** Undefined: the server's setting applies. */
+  /** Closes a link that neither reads nor sends for this long; a `nats-server` gets this time for each 64 KiB. */
   writeDeadlineMs: optional('write_deadline', interval),
 };
 
 const LISTENER = {
-  host: option('host net', text, DEFAULT_HOST),
-  /** -1: any free port. */
-  port: option('port', port, 0),
-  /** `host:port` or `host` that other servers are told instead of the listener's. */
-  advertise: optional('advertise leafnode_advertise', text),
-  /** Whether other servers are told no further addresses than the one that they used. */
-  noAdvertise: option('no_advertise', flag, false),
-  tls: optional('tls', hubTls),
+  host: option('host net', text, DEFAULT_HOST), // Host part of `listen`.
+  port: option('port', port, 0), // Port part of `listen`; `-1`: any free port.
+  advertise: optional('advertise leafnode_advertise', text), // `host:port` or `host` that spokes get for reconnecting.
+  noAdvertise: option('no_advertise', flag, false), // Spokes get no addresses.
+  tls: optional('tls', hubTls), // See [`tls`](#tls); certificates are reloaded, and `timeout` is `10` by default.
+  /**
+   * `s2_auto` compresses links with a round trip above 10 ms; `s2_fast`, `s2_better` and `s2_best` all links; `accept`
+   * follows the other side; `off`; or `{ mode }`.
+   */
   compression: option('compression', compression, DEFAULT_COMPRESSION),
 };
 
 const REMOTE = {
+  /**
+   * Servers of one cluster, tried in turn from a random one: `tls://`, `ws://`, `wss://`, or plain TCP with any other
+   * scheme. The default port is 7422, and the URL may hold a user.
+   */
   urls: option('url urls', urls, []),
-  /** Account on this side of the link. */
-  account: option('account local', text, GLOBAL_ACCOUNT),
-  /** File with the credentials. It is read again for each attempt. */
-  credentialsFile: optional('credentials creds', text),
-  /** Secret part of the user's key. */
-  seed: optional('nkey seed', seed),
-  /** Undefined: the default settings, if the other side or its URL asks for TLS. */
+  account: option('account local', text, GLOBAL_ACCOUNT), // The local account.
+  credentialsFile: optional('credentials creds', text), // Credentials file, which is read for each attempt.
+  seed: optional('nkey seed', seed), // Seed of a user's key.
+  /**
+   * See [`tls`](#tls); a client certificate is optional. With `insecure: true` that of the other side is not checked.
+   */
   tls: optional('tls', dialingTls),
-  compression: option('compression', compression, DEFAULT_COMPRESSION),
-  /** Whether this server is the hub of the link. */
-  hub: option('hub', flag, false),
-  /** Subjects that are not received over the link, and subjects that are not sent. */
+  compression: option('compression', compression, DEFAULT_COMPRESSION), // As in `leafnodes`.
+  hub: option('hub', flag, false), // This side acts as the hub, although it opens the link.
+  /** Subjects that this side doesn't accept from the link. */
   denyImports: option('deny_imports deny_import', subjects, []),
-  denyExports: option('deny_exports deny_export', subjects, []),
-  /** Whether the other side is not told about the interest of servers that link to this one. */
+  denyExports: option('deny_exports deny_export', subjects, []), // Subjects that this side doesn't send over the link.
+  /** The other side doesn't see the subscriptions of this side's spokes. */
   isolate: option('isolate isolate_leafnode_interest', flag, false),
-  /** Whether the other side is asked not to tell about the interest of its other links. */
+  /** This side doesn't see the subscriptions of the other side's spokes. */
   requestIsolation: option('request_isolation', flag, false),
-  /** Whether the URLs are tried in their order, instead of beginning with a random one. */
-  keepOrder: option('no_randomize dont_randomize', flag, false),
-  /** Whether to ignore further addresses that the other side sends. */
-  ignoreDiscovered: option('ignore_discovered_servers ignore_discovered', flag, false),
-  /** HTTP proxy for URLs of WebSockets. Undefined: connections are direct. */
-  proxy: optional('proxy', proxy),
-  /** After this time without a link, other nodes lead the account's streams. Undefined: leaders stay. */
+  keepOrder: option('no_randomize dont_randomize', flag, false), // URLs are tried in their order.
+  ignoreDiscovered: option('ignore_discovered_servers ignore_discovered', flag, false), // Ignores advertised URLs.
+  proxy: optional('proxy', proxy), // HTTP proxy for `ws://` and `wss://` URLs, see below.
+  /**
+   * While this link is down, the node hands the leadership of the account's streams to nodes with a link; `true`, or `{
+   * leader_migrate_delay: "5s" }`.
+   */
   migrateAfterMs: optional('jetstream_cluster_migrate js_cluster_migrate', migrationDelay),
-  firstInfoTimeoutMs: option('first_info_timeout', interval, 1000),
-  dialTimeoutMs: optional('dial_timeout', interval),
+  firstInfoTimeoutMs: option('first_info_timeout', interval, 1000), // First time limit for the other side's INFO.
+  dialTimeoutMs: optional('dial_timeout', interval), // First time limit for connecting.
 };
 
 /** Links to servers outside this server's cluster. */
@@ -165,9 +167,9 @@ export interface LeafNodesDraft extends DraftOf<typeof LEAF_NODES & typeof LISTE
 }
 
 const user = section<LeafUser>([
-  ['user username', set('user', text)],
-  ['pass password', set('password', secret)],
-  ['account', set('account', text)],
+  ['user username', set('user', text)], // Name of the user.
+  ['pass password', set('password', secret)], // Its password.
+  ['account', set('account', text)], // Account of this user's links.
   ['proxy_required', unsupported()],
 ]);
 
@@ -189,13 +191,13 @@ const users = maps((reading) => {
 });
 
 const login = section<LoginDraft>([
-  ['user username', set('user', text)],
-  ['pass password', set('password', secret)],
-  ['nkey', set('nkey', userKey)],
-  ['account', set('account', text)],
-  ['users', set('users', users)],
+  ['user username', set('user', text)], // The only user.
+  ['pass password', set('password', secret)], // Its password.
+  ['nkey', set('nkey', userKey)], // Public key, instead of name and password.
+  ['account', set('account', text)], // Account of these links.
+  ['users', set('users', users)], // `[{ user, password, account }, …]`.
   ['proxy_required', unsupported()],
-  ['timeout', set('timeoutMs', timeout)],
+  ['timeout', set('timeoutMs', timeout)], // Seconds, or a duration.
 ]);
 
 function userKey(reading: Reading): string | undefined {
@@ -280,7 +282,7 @@ const COMPRESSION: Readonly<Record<string, LeafCompression>> = {
 };
 
 const compressionSection = section<{ compression?: LeafCompression }>([
-  ['mode', set('compression', compression)],
+  ['mode', set('compression', compression)], // One of the modes of `compression`.
   // Accepted and ignored: there is one level of compression.
   ['rtt_thresholds thresholds rtts rtt', inert()],
 ]);
@@ -298,6 +300,7 @@ function compression(reading: Reading): LeafCompression | undefined {
 }
 
 const migration = section<{ delayMs: number }>([
+  /** Time without a link before leaders move. */
   ['leader_migrate_delay', set('delayMs', duration({ min: 0, seconds: 'allowed' }))],
 ]);
 
@@ -315,10 +318,10 @@ interface ProxyDraft {
 }
 
 const proxySection = section<ProxyDraft>([
-  ['url', set('url', text)],
-  ['username', set('user', text)],
-  ['password', set('password', text)],
-  ['timeout', set('timeoutMs', interval)],
+  ['url', set('url', text)], // `http://host:port`.
+  ['username', set('user', text)], // User name for the proxy.
+  ['password', set('password', text)], // Its password.
+  ['timeout', set('timeoutMs', interval)], // Time limit for the proxy's answer.
 ]);
 
 function proxy(reading: Reading): LeafProxy | undefined {
@@ -335,7 +338,7 @@ function proxy(reading: Reading): LeafProxy | undefined {
 
 const remote = section<RemoteDraft>([
   ...rowsOf(REMOTE),
-  ['disabled', set('disabled', flag)],
+  ['disabled', set('disabled', flag)], // Doesn't open the link.
   // Accepted and ignored: both sides work without what is only offered.
   ['ws_compression ws_compress websocket_compress websocket_compression', inert()],
   // Accepted and ignored: leaving out the mask only saves work.
@@ -346,10 +349,11 @@ const remotes = maps((reading) => readMap(remote, { position: reading.position }
 
 export const leafNodes = section<LeafNodesDraft>([
   ...rowsOf({ ...LEAF_NODES, ...LISTENER }),
-  ['listen', listen],
-  ['authorization', nested(login, (draft: LeafNodesDraft) => (draft.login ??= {}))],
+  ['listen', listen], // Address of the listener, which is off without a port.
+  ['authorization', nested(login, (draft: LeafNodesDraft) => (draft.login ??= {}))], // See below.
   // Accepted and ignored: after the write deadline, connections are always closed and opened again.
   ['write_timeout', inert()],
+  /** A list, see below. */
   [
     'remotes',
     (draft, reading) => {

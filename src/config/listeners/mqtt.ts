@@ -33,55 +33,62 @@ const TIME_LIMIT = { settle: orInfinity, show: (value: number) => goDurationText
 
 /** In the options of the reference server, 0 stands for the default. A reload logs the options in this order. */
 export const MQTT = {
-  host: option('host net', text, DEFAULT_HOST),
-  /** -1: any free port. */
-  port: option('port', port, 0),
-  /** Undefined: clients connect without TLS. */
-  tls: optional('tls', tls, { show: describeTls }),
-  /** Time after which an unacknowledged packet is sent again to a client of version 3.1.1. */
+  host: option('host net', text, DEFAULT_HOST), // Host part of `listen`.
+  port: option('port', port, 0), // Port part of `listen`; `-1`: any free port.
+  tls: optional('tls', tls, { show: describeTls }), // See [`tls`](#tls); certificates are reloaded.
+  /** Time until a client of version 3.1.1 gets an unacknowledged message again. */
   ackWaitMs: option('ack_wait ackwait', time, DEFAULT_MQTT_ACK_WAIT_MS, {
     settle: (given) => given || DEFAULT_MQTT_ACK_WAIT_MS,
     show: goDurationText,
   }),
-  /** Maximum number of unacknowledged messages that are sent to one session. */
+  /** Unacknowledged messages for each session, at most 65535. */
   maxAckPending: option('max_ack_pending max_pending max_inflight', integer({ max: PACKET_IDS }), MAX_ACK_PENDING, {
     settle: (given) => given || MAX_ACK_PENDING,
   }),
-  /** The JetStream domain that holds the streams. An account's `default_js_domain` takes precedence. */
+  /** JetStream domain that holds the streams. An account's `default_js_domain` takes precedence. */
   jsDomain: optional('js_domain', domainOrNone, { fixedAs: 'MQTT js_domain', settle: (given) => given || undefined }),
   /** Time limit for each request to the streams. */
   apiTimeoutMs: option('js_api_timeout api_timeout', time, DEFAULT_MQTT_API_TIMEOUT_MS, {
     settle: (given) => given || DEFAULT_MQTT_API_TIMEOUT_MS,
     show: goDurationText,
   }),
-  /** For streams that the broker creates. Undefined: three in a cluster, and one otherwise. */
+  /**
+   * Replicas of the streams, when they are created. Devices are refused while there are too few nodes for that; for
+   * existing streams, a mismatch logs `mqtt.replicasDiffer`.
+   */
   streamReplicas: optional('stream_replicas', integer({ min: -1, max: MAX_REPLICAS }), { settle: ifPositive }),
-  /** Undefined: never. */
+  /** A further limit like `max_session_expiry`. */
   consumerInactiveThresholdMs: optional('consumer_inactive_threshold consumer_auto_cleanup', age, {
     settle: ifPositive,
     show: (value) => goDurationText(value ?? 0),
   }),
-  rejectQos2Publish: option('reject_qos2_publish', flag, false),
+  rejectQos2Publish: option('reject_qos2_publish', flag, false), // Disconnects a client that publishes with QoS 2.
+  /** Grants QoS 1 to a subscription that asks for 2. */
   downgradeQos2Subscribe: option('downgrade_qos2_subscribe', flag, false),
 
   // The reference server has none of these limits. 0 means no limit, and becomes Infinity.
 
-  /** Maximum number of messages that wait for an absent session or a shared subscription. The oldest are dropped. */
+  /**
+   * Messages that wait for an absent session or a shared subscription; the oldest are dropped. 0: no limit, as in the
+   * next rows.
+   */
   maxQueuedMessages: option('max_queued_messages', count, 0, LIMIT),
-  /** Limits a session's queue in bytes, also while its client is connected. Undefined: follows the storage limit. */
+  /** The same in bytes. A connected client that falls so far behind is disconnected first. */
   maxQueuedBytes: optional('max_queued_bytes', storageSize({ min: -1 }), {
     settle: (given) => (given === undefined ? given : orInfinity(given)),
     show: (value) => (value === Infinity ? 0 : value),
   }),
-  /** For each session. */
+  /**
+   * Filters of each session; more are refused. Their texts may have 96 bytes on average, and 16 MiB together.
+   * [Fewer](mqtt.md#operating) can have QoS 1 or 2.
+   */
   maxFilters: option('max_filters', count, 65_536, LIMIT),
-  /** Longest time that a message waits for a session. */
-  maxMessageAgeMs: option('max_message_age', age, 0, TIME_LIMIT),
+  maxMessageAgeMs: option('max_message_age', age, 0, TIME_LIMIT), // Longest time that a message waits for a session.
   /** Longest time that a session outlives its connection. */
   maxSessionExpiryMs: option('max_session_expiry', age, 30 * DAY_MS, TIME_LIMIT),
-  /** For each account. */
+  /** Retained messages of each account; further topics are refused. */
   maxRetainedMessages: option('max_retained_messages', count, 1_000_000, LIMIT),
-  /** Longest keep-alive for clients of version 5. Version 3.1.1 can't tell a client. */
+  /** Longest keep-alive that clients of version 5 may use. Version 3.1.1 can't tell a client. */
   maxKeepAliveMs: option('max_keep_alive', duration({ seconds: 'allowed', max: MAX_KEEP_ALIVE_MS }), 0, TIME_LIMIT),
 };
 
@@ -99,7 +106,8 @@ export interface MqttDraft extends DraftOf<typeof MQTT>, OwnLoginDraft {
 export const mqtt = section<MqttDraft>([
   ...rowsOf(MQTT),
   ...ownLoginRows,
-  ['listen', listen],
+  ['listen', listen], // Address of the listener, which is off without a port.
+  /** Ignored with a warning: consumers are stored with their stream. */
   [
     'consumer_memory_storage',
     (_draft, reading) => {
@@ -108,6 +116,7 @@ export const mqtt = section<MqttDraft>([
         problems.advise(position, `${name} has no effect: sessions are stored like their streams`);
     },
   ],
+  /** Ignored with a warning. */
   [
     'consumer_replicas',
     (_draft, { name, position, problems }) => {

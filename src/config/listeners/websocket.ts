@@ -14,31 +14,27 @@ const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
 
 const WEBSOCKET = {
-  host: option('host net', text, DEFAULT_HOST),
-  /** -1: any free port. */
-  port: option('port', port, 0),
-  /** `host:port` or `host` that clients and peers are told instead of the listener's. */
-  advertise: optional('advertise', text),
-  /** Undefined: clients connect without TLS. */
-  tls: optional('tls', tls),
-  /** Whether messages are compressed if the client supports it. */
-  compression: option('compression compress', flag, false),
-  /** Whether only pages with the same origin as this listener may connect. */
+  host: option('host net', text, DEFAULT_HOST), // Host part of `listen`.
+  port: option('port', port, 0), // Port part of `listen`; `-1`: any free port.
+  advertise: optional('advertise', text), // `host:port` or `host` that WebSocket clients get for reconnecting.
+  tls: optional('tls', tls), // See [`tls`](#tls); the handshake always comes first, and certificates are reloaded.
+  compression: option('compression compress', flag, false), // Compresses messages for clients that ask for it.
+  /** Accepts a web page only if it was loaded from the host that it connects to. */
   sameOrigin: option('same_origin', flag, false),
-  /** Allowed origins, such as `https://example.com`. Empty: all origins. */
+  /** Origins such as `https://app.example.org` whose pages may connect. */
   allowedOrigins: option('allowed_origins allowed_origin allow_origins allow_origin origins origin', texts, []),
+  /** Time limit for the HTTP handshake: seconds, or a duration. */
   handshakeTimeoutMs: option('handshake_timeout', timeout, 2000),
-  /** Undefined: the server's setting applies. */
+  /** Time between pings to a client. */
   pingIntervalMs: optional('ping_interval', duration({ min: 10, seconds: 'allowed' })),
-  /** Additional headers in the answer to the handshake. */
-  headers: option('headers', textMap, {}),
+  headers: option('headers', textMap, {}), // HTTP headers to add to the handshake response.
 };
 
 const COOKIES = {
-  user: optional('user_cookie', text),
-  pass: optional('pass_cookie', text),
-  authToken: optional('token_cookie', text),
-  jwt: optional('jwt_cookie', text),
+  user: optional('user_cookie', text), // Name of a cookie that supplies the user if CONNECT has no credentials.
+  pass: optional('pass_cookie', text), // The same for the password.
+  authToken: optional('token_cookie', text), // The same for the token.
+  jwt: optional('jwt_cookie', text), // The same for the JWT, which must be a bearer user's, and needs an `operator`.
 };
 
 /** The listener for WebSocket clients, for example browsers. */
@@ -59,8 +55,8 @@ export interface WebSocketDraft extends DraftOf<typeof WEBSOCKET>, OwnLoginDraft
 export const webSocket = section<WebSocketDraft>([
   ...rowsOf(WEBSOCKET),
   ...rowsOf(COOKIES).map(([names, handler]) => [names, within<WebSocketDraft, 'cookies'>('cookies', handler)] as const),
-  ['listen', listen],
-  ['no_tls', set('noTls', flag)],
+  ['listen', listen], // Address of the listener, which is off without a port.
+  ['no_tls', set('noTls', flag)], // Must be `true` if there is no `tls` block.
   ...ownLoginRows,
 ]);
 

@@ -20,7 +20,8 @@ const sampling: Reader<ServiceLatency['sampling']> = ({ value, position, problem
 };
 
 const latencySection = section<Draft<ServiceLatency>>([
-  ['subject', set('subject', text)],
+  ['subject', set('subject', text)], // Subject of the results, in the exporting account.
+  /** Percentage of requests, or `headers` for those that a tracing system has chosen. */
   ['sampling', set('sampling', sampling)],
 ]);
 

@@ -68,20 +68,24 @@ const responseType: Reader<ResponseType> = ({ value, position, problems }) => {
 };
 
 const exportSection = section<ExportDraft>([
-  ['stream', sharedSubject('stream')],
-  ['service', sharedSubject('service')],
-  ['accounts', set('accounts', texts)],
+  ['stream', sharedSubject('stream')], // Subject of an exported stream.
+  ['service', sharedSubject('service')], // Subject of an exported service.
+  ['accounts', set('accounts', texts)], // Accounts that may import it.
+  /** Kind of a service's response; or `stream`, `chunked`. */
   ['response response_type', set('responseType', responseType)],
+  /** Time limit for a response. */
   ['threshold response_threshold response_max_time response_time', set('responseMs', duration({ min: 1 }))],
+  /** Position of the subject token that must equal the importing account's name. */
   ['account_token_position', set('accountTokenPosition', integer({ min: 0 }))],
-  ['allow_trace', set('allowTrace', flag)],
+  ['allow_trace', set('allowTrace', flag)], // For a service: traces of requests continue in this account.
+  /** For a service: the subject on which the duration of each request is published, or a map. */
   ['latency', set('latency', serviceLatency)],
 ]);
 
 /** Reads `{ account, subject }` of an import. */
 const exporterSection = section<ImportDraft>([
-  ['account', set('account', text)],
-  ['subject', set('subject', text)],
+  ['account', set('account', text)], // The exporting account.
+  ['subject', set('subject', text)], // The subject in the exporting account.
 ]);
 
 function exporter(kind: SharedKind): OptionHandler<ImportDraft> {
@@ -102,12 +106,12 @@ function exporter(kind: SharedKind): OptionHandler<ImportDraft> {
 }
 
 const importSection = section<ImportDraft>([
-  ['stream', exporter('stream')],
-  ['service', exporter('service')],
-  ['prefix', set('prefix', text)],
-  ['to', set('to', text)],
-  ['share', set('share', flag)],
-  ['allow_trace', set('allowTrace', flag)],
+  ['stream', exporter('stream')], // `{ account, subject }` of an imported stream.
+  ['service', exporter('service')], // `{ account, subject }` of an imported service.
+  ['prefix', set('prefix', text)], // Prefix for the subjects of an imported stream.
+  ['to', set('to', text)], // Subject in this account.
+  ['share', set('share', flag)], // Tells the service which client sent a request.
+  ['allow_trace', set('allowTrace', flag)], // For a stream: traces of its messages continue in this account.
 ]);
 
 export function readExports(into: ExportDraft[], reading: Reading): void {

@@ -1,7 +1,10 @@
 /**
  * How configuration options are declared: as rows of a table. A row describes its option completely: its names
  * in the file, its bounds, its default and its rule for reloads. Type, draft, section and reload rules follow from the
- * table, and test/config/documentation.test.ts compares it with the manual.
+ * table.
+ *
+ * The comment of a row, here and in a section, is the option's text in docs/configuration.md: the doc comment above
+ * it, or else the comment at the end of its line. `UPDATE=1 npm test -- config/documentation` writes it there.
  */
 import type { Reader } from './readers.ts';
 import { set, type Draft, type OptionHandler } from './section.ts';
@@ -39,7 +42,7 @@ export function option<T>(
   return { names, read, byDefault, ...rules };
 }
 
-/** An option without a default. */
+/** An option that is undefined unless it is set. The manual says what applies then. */
 export function optional<T>(
   names: string,
   read: Reader<T>,

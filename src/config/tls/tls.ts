@@ -39,25 +39,40 @@ export interface TlsDraft extends PairDraft {
 }
 
 const pair = section<PairDraft>([
-  ['cert_file', set('certFile', text)],
-  ['key_file', set('keyFile', text)],
+  ['cert_file', set('certFile', text)], // Certificate, as in `tls`.
+  ['key_file', set('keyFile', text)], // Its private key.
 ]);
 
 const options = section<TlsDraft>([
-  ['cert_file', set('certFile', text)],
-  ['key_file', set('keyFile', text)],
+  ['cert_file', set('certFile', text)], // Certificate, followed by those of intermediate authorities; PEM.
+  ['key_file', set('keyFile', text)], // Its private key.
+  /** Several pairs, `[{ cert_file, key_file }, …]`; a client gets the one for the host name that it asks for. */
   ['certs certificates', set('pairs', keyPairs)],
-  ['ca_file', set('caFile', text)],
-  ['verify', set('verify', flag)],
+  ['ca_file', set('caFile', text)], // Authorities that may sign the certificates of the other side.
+  ['verify', set('verify', flag)], // Requires a client certificate.
+  /** Requires a client certificate, which also [selects the user](tls.md#users-by-certificate). */
   ['verify_and_map', set('mapUsers', flag)],
+  /**
+   * SHA-256 hashes of the public keys that clients may have (SPKI, DER), in hex; needs `verify`. In `cluster`, list
+   * those of all nodes, including this one. A reload disconnects peers that are no longer listed.
+   */
   ['pinned_certs', set('pinnedKeys', pinnedKeys)],
-  ['cipher_suites', cipherSuites],
-  ['allow_insecure_cipher_suites', set('allowInsecureCiphers', flag)],
-  ['curve_preferences', set('curves', curves)],
-  ['min_version', set('minVersion', minVersion)],
-  ['timeout', set('timeoutMs', timeout)],
+  ['cipher_suites', cipherSuites], // `millrace --help_tls` lists them; no effect on TLS 1.3.
+  ['allow_insecure_cipher_suites', set('allowInsecureCiphers', flag)], // Permits insecure ones in `cipher_suites`.
+  ['curve_preferences', set('curves', curves)], // `X25519`, `CurveP256`, `CurveP384`, `CurveP521`.
+  ['min_version', set('minVersion', minVersion)], // `"1.2"` or `"1.3"`.
+  ['timeout', set('timeoutMs', timeout)], // Seconds for the handshake, or a duration.
+  /**
+   * `true`: TLS comes before the server's INFO. `auto` or a duration: the server waits 50 ms or that long for a
+   * handshake, then sends INFO unencrypted.
+   */
   ['handshake_first first immediate', set('handshakeFirstMs', handshakeFirst)],
+  /** Handshakes per second, beyond which connections are closed; `0`: any number. */
   ['connection_rate_limit', set('maxHandshakesPerSecond', integer({}))],
+  /**
+   * In `leafnodes.remotes` and `resolver_tls`, skips the check of the other side's certificate. Elsewhere it causes a
+   * warning, and has no effect.
+   */
   [
     'insecure',
     unlessFalse((_draft, { name, position, problems }) => {
