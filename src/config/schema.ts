@@ -48,7 +48,7 @@ export const jetStream = section<JetStreamDraft>([
   ['limits', nested(jetStreamLimits, (draft) => draft)], // See [`jetstream.limits`](#jetstreamlimits).
   ['max_outstanding_catchup max_buffered_msgs max_buffered_size request_queue_limit info_queue_limit', inert()],
   ['meta_compact meta_compact_size meta_compact_sync max_concurrent_io extension_hint', inert()],
-  ['encryption_key key ek', set('encryptionKey', text)], // Key for [encryption at rest](encryption.md).
+  ['encryption_key key ek', set('encryptionKey', text)], // Key for [encryption at rest](tls.md#encryption-at-rest).
   /** The previous key, while the key is changed. */
   ['prev_encryption_key prev_ek prev_key', set('previousEncryptionKey', text)],
   ['cipher', set('cipher', cipher)], // `chacha` for ChaCha20-Poly1305, or `aes` for AES-256-GCM.
