@@ -23,6 +23,13 @@ const OUTDATED: readonly (readonly [file: string, title: string])[] = [
   // A client gets an error while the callout service is away.
   ['auth/undecided.long', 'while the callout service is away'],
 ];
+/** The same for scenarios of conformance, by their whole titles. */
+const OUTDATED_SCENARIOS = [
+  // Schedules and counters may have `discard: new`.
+  'counters and discard new exclude each other',
+  'a counter stream excludes settings that could lose counts',
+  'schedules exclude some other settings',
+];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
 /** Runs in this checkout, and not in that of the release. */
@@ -43,7 +50,9 @@ try {
   for (const module of ENTRANCES) {
     writeFileSync(join(checkout, 'src', module, 'index.ts'), `export * from '../../current/${module}/index.ts';\n`);
   }
-  for (const [file, title] of OUTDATED) editTest(file, `test('${title}`, `test.skip('${title}`);
+  for (const [file, title] of OUTDATED) editTest(`${file}.test`, `test('${title}`, `test.skip('${title}`);
+  const skip = `{ skip: ${JSON.stringify(OUTDATED_SCENARIOS)}.includes(scenario.title) }`;
+  editTest('conformance/run-scenarios', 'test(scenario.title,', `test(scenario.title, ${skip},`);
   const files = readdirSync(join(checkout, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((file) => OUTSIDE.test(file) && !INSIDE.test(file))
     .filter(isChosen);
@@ -61,7 +70,7 @@ function runNode(words: readonly string[], cwd: string): void {
 }
 
 function editTest(file: string, text: string, replacement: string): void {
-  const path = join(checkout, 'test', `${file}.test.ts`);
+  const path = join(checkout, 'test', `${file}.ts`);
   const source = readFileSync(path, 'utf8');
   if (!source.includes(text)) throw new Error(`${file} of ${version} no longer has: ${text}`);
   writeFileSync(path, source.replace(text, replacement));
