@@ -20,7 +20,7 @@ const SYSTEM_ACCOUNT = 'Needs a user of the system account.';
 
 export const DRAIN = command({
   summary: 'Move the leaders and clients of a server to other servers, then stop it',
-  details: `No request fails. If a service manager restarts the process, this is a restart. ${SYSTEM_ACCOUNT}`,
+  details: `Clients move to other nodes first. If a service manager restarts the process, this is a restart. ${SYSTEM_ACCOUNT}`,
   parameters: {
     name: nameArgument('SERVER', 'Name of the server'),
     wait: duration('How long to wait until it has stopped'),
