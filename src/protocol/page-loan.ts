@@ -7,8 +7,8 @@
  */
 import type { ChunkPool } from './chunk-pool.ts';
 
-const MAX_LOAN_BYTES = 12 * 1024 * 1024;
-/** A loan is also at most this part of `max_pending`, and of the share for output. */
+export const MAX_LOAN_BYTES = 12 * 1024 * 1024;
+/** A loan is also at most this part of the share for output. */
 const LOAN_SHARE = 1 / 4;
 /** Memory of the objects that describe one range of a page. */
 export const RANGE_BYTES = 160;
@@ -19,18 +19,16 @@ export class PageLoan {
   /** What the share is charged for this connection, apart from the pages. */
   chargedBytes = 0;
   readonly #pool: ChunkPool;
-  readonly #limits: { readonly maxPending: number };
   #ranges = 0;
   /** The memory that `bytes` would take without pages. */
   #weight = 0;
 
-  constructor(pool: ChunkPool, limits: { readonly maxPending: number }) {
+  constructor(pool: ChunkPool) {
     this.#pool = pool;
-    this.#limits = limits;
   }
 
   get limitBytes(): number {
-    return Math.min(MAX_LOAN_BYTES, Math.min(this.#limits.maxPending, this.#pool.share.fullBytes) * LOAN_SHARE);
+    return Math.min(MAX_LOAN_BYTES, this.#pool.share.fullBytes * LOAN_SHARE);
   }
 
   add(bytes: number, weight: number, ranges: number): void {

@@ -8,6 +8,10 @@
  *
  * All messages on a page go to the same readers, and these are in one account. So no range of a page has anything that a
  * reader may not see, and a stalled reader keeps little more alive than it has pending.
+ *
+ * Runs cost so little that a burst can outrun readers which would keep up with single deliveries, and its sender is
+ * slowed down only after all that is under way has arrived. So while one subscriber lacks the capacity for that, all get
+ * single deliveries, and the work of copying sets the pace.
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
@@ -196,9 +200,8 @@ export class FanOut implements OpenRun {
     const audience = (this.#audience ??= new Audience(this.#plain));
     const maxPageBytes = Math.min(MAX_PAGE_BYTES, ALL_PAGES_BYTES / audience.crowds.size);
     if (audience.crowds.size === 0 || message.bodyBytes > maxPageBytes) return false;
+    for (const { subscriber } of this.#plain) if (subscriber.runReader?.hasCapacityForRuns === false) return false;
     const [groups, singles, watchers] = [[] as Group[], [...audience.singles], [] as Subscription[]];
-    const { limitBytes, heldBytes } = this.#share;
-    let leftBytes = ((limitBytes - heldBytes) * FREE_MEMORY_SHARE) / this.#plain.length;
     for (const [via, crowd] of audience.crowds) {
       const seen = this.#seenBy(via, message);
       const firstGroup = groups.length;
@@ -214,7 +217,7 @@ export class FanOut implements OpenRun {
         }
         groupFor(groups, firstGroup, via, format).members.push(member);
         if (reader.watchesRuns) watchers.push(member);
-        leftBytes = Math.min(leftBytes, reader.joinRun(this));
+        reader.joinRun(this);
       }
     }
     const { isStoredCopy } = message;
@@ -230,7 +233,7 @@ export class FanOut implements OpenRun {
     this.#groups = groups;
     this.#singles = singles;
     this.#watchers = watchers;
-    this.#leftBytes = leftBytes;
+    this.#leftBytes = ((this.#share.limitBytes - this.#share.heldBytes) * FREE_MEMORY_SHARE) / this.#plain.length;
     this.#reachesImporters = reach.importers;
     this.#isOpen = groups.length > 0;
     if (this.#isOpen && !this.#isFinishDue) {

@@ -234,19 +234,40 @@ test('a burst for many readers takes its own size in memory, and other clients a
   await assertAllReleased(node);
 });
 
-for (const [what, limitBytes, limits] of [
-  ['a low max_pending', 1024 * MIB, { maxPending: 2 * MIB }],
-  ['little memory', 64 * MIB, {}],
-] as const) {
-  test(`readers that keep up get a long burst, although they wait for their turns with ${what}`, async () => {
-    const node = startNode(limitBytes, limits);
-    const readers = await crowd(node, 50, 'wide', 2);
-    await flood(node, 4000);
-    await drained(readers);
-    assert.ok(readers.every(({ bytes, connection }) => bytes === 4000 * MESSAGE_BYTES && !connection.closed));
-    await assertAllReleased(node);
-  });
-}
+test('readers that keep up get a long burst, although they wait for their turns with little memory', async () => {
+  const node = startNode(64 * MIB);
+  const readers = await crowd(node, 50, 'wide', 2);
+  await flood(node, 4000);
+  await drained(readers);
+  assert.ok(readers.every(({ bytes, connection }) => bytes === 4000 * MESSAGE_BYTES && !connection.closed));
+  await assertAllReleased(node);
+});
+
+test('with a low max_pending, a burst gets no lead on its readers', async () => {
+  const node = startNode(1024 * MIB, { maxPending: 32 * MIB });
+  const readers = await crowd(node, 50, 'wide', 2);
+  await flood(node, 1000);
+  await nextTurn();
+  assert.ok(readers.every(({ bytes }) => bytes === 1000 * MESSAGE_BYTES));
+  await assertAllReleased(node);
+});
+
+test('while one reader is a quarter of max_pending behind, a burst gets no lead on any', async () => {
+  const node = startNode(8192 * MIB);
+  const readers = await crowd(node, 20);
+  const [slow] = await crowd(node, 1, '*');
+  slow!.hold(true);
+  for (let left = 17; left > 0; left--)
+    node.frontEnd.router.publish('A', { subject: 'other', payload: Buffer.alloc(MIB) });
+  await flood(node, 1000);
+  await nextTurn();
+  assert.ok(readers.every(({ bytes }) => bytes === 1000 * MESSAGE_BYTES));
+  slow!.hold(false);
+  await drained([slow!]);
+  await flood(node, 1000);
+  assert.ok(node.budget.shares.output.loanedBytes > 10 * MIB);
+  await assertAllReleased(node);
+});
 
 test('neither the write deadline nor PINGs close a reader that waits for its turn', async () => {
   const node = startNode(1024 * MIB, { writeDeadlineMs: 100, pingIntervalMs: 100, pingMax: 1 });
