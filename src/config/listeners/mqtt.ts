@@ -88,7 +88,7 @@ export const MQTT = {
   maxSessionExpiryMs: option('max_session_expiry', age, 30 * DAY_MS, TIME_LIMIT),
   /** Retained messages of each account; further topics are refused. */
   maxRetainedMessages: option('max_retained_messages', count, 1_000_000, LIMIT),
-  /** Longest keep-alive that clients of version 5 may use. Version 3.1.1 can't tell a client. */
+  /** Longest keep-alive that clients of version 5 may use. Earlier versions have no way to impose one. */
   maxKeepAliveMs: option('max_keep_alive', duration({ seconds: 'allowed', max: MAX_KEEP_ALIVE_MS }), 0, TIME_LIMIT),
 };
 
