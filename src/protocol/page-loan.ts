@@ -37,15 +37,21 @@ export class PageLoan {
     this.#change(bytes, ranges);
   }
 
-  remove(bytes: number, ranges: number): void {
+  /** Call this for bytes that are being written. */
+  repay(bytes: number, ranges: number): void {
+    this.#pool.share.repaidBytes += bytes;
+    this.#remove(bytes, ranges);
+  }
+
+  clear(): void {
+    this.#remove(this.bytes, this.#ranges);
+  }
+
+  #remove(bytes: number, ranges: number): void {
     if (bytes === 0) return;
     if (bytes === this.bytes) this.#pool.borrowers--;
     this.#weight *= 1 - bytes / this.bytes;
     this.#change(-bytes, -ranges);
-  }
-
-  clear(): void {
-    this.remove(this.bytes, this.#ranges);
   }
 
   #change(bytes: number, ranges: number): void {

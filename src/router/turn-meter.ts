@@ -5,8 +5,8 @@ import type { Runtime } from '../base/runtime.ts';
 import { REPAYMENT_MS } from './time-limits.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
 
-/** Readers that take this much of their pages within `REPAYMENT_MS` wait for the node, rather than the node for them. */
-const REPAYMENT_BYTES = 8 * 1024 * 1024;
+/** Readers that together take their pages this fast would keep up with single deliveries on a busy machine. */
+const REPAID_BYTES_PER_MS = 160 * 1024;
 
 export class TurnMeter implements Flushable {
   readonly #meter: OutputMeter;
@@ -14,9 +14,9 @@ export class TurnMeter implements Flushable {
   readonly #runtime: Runtime;
   readonly #output: MemoryShare;
   #hasBegun = false;
-  /** The most that was on loan since the last repayment, and when that was. */
-  #loanedBytes = 0;
-  #repaidMs = -Infinity;
+  /** The share's `repaidBytes` that `#waitsUntilMs` includes. */
+  #repaidBytes = 0;
+  #waitsUntilMs = -Infinity;
 
   constructor(budget: MemoryBudget, { turnEnd, runtime }: { readonly turnEnd: TurnEnd; readonly runtime: Runtime }) {
     this.#runtime = runtime;
@@ -38,16 +38,17 @@ export class TurnMeter implements Flushable {
   /**
    * Output behind a burst's pages is freed only when those are written. If it has used up the share, more of it would
    * close readers that take all they get. So the sender waits while they do, as it would have for the burst itself.
+   * Each byte that they take earns them time. That adds up, because full sockets accept output in lumps, far apart.
    */
   #awaitsRepayment(): boolean {
-    const { loanedBytes, fullBytes } = this.#output;
-    if (loanedBytes <= this.#loanedBytes - REPAYMENT_BYTES) {
-      this.#repaidMs = this.#runtime.monotonicMs();
-      this.#loanedBytes = loanedBytes;
+    const { loanedBytes, repaidBytes, fullBytes } = this.#output;
+    if (repaidBytes > this.#repaidBytes) {
+      const nowMs = this.#runtime.monotonicMs();
+      const earnedMs = (repaidBytes - this.#repaidBytes) / REPAID_BYTES_PER_MS;
+      this.#waitsUntilMs = Math.min(Math.max(this.#waitsUntilMs, nowMs) + earnedMs, nowMs + REPAYMENT_MS);
+      this.#repaidBytes = repaidBytes;
     }
-    this.#loanedBytes = Math.max(this.#loanedBytes, loanedBytes);
-    if (loanedBytes <= fullBytes || !this.#output.isUsedUp) return false;
-    return this.#runtime.monotonicMs() - this.#repaidMs < REPAYMENT_MS;
+    return loanedBytes > fullBytes && this.#output.isUsedUp && this.#runtime.monotonicMs() < this.#waitsUntilMs;
   }
 
   flush(): void {

@@ -376,10 +376,15 @@ test('while the share is used up, a link waits for readers that quickly take the
   const meter = node.frontEnd.router.newTurnMeter();
   const maySend = (): Promise<boolean> => nextTurn().then(() => meter.maySend());
   output.charge(output.fullBytes);
+  await maySend();
+  node.runtime.advance(REPAYMENT_MS);
   assert.equal(await maySend(), true);
+  // Each takes a lump, as a full socket does, and then nothing for a while.
   for (const reader of readers) reader.takeWrite();
   assert.equal(await maySend(), false);
-  node.runtime.advance(REPAYMENT_MS);
+  node.runtime.advance(REPAYMENT_MS / 5);
+  assert.equal(await maySend(), false);
+  node.runtime.advance(REPAYMENT_MS / 2);
   assert.equal(await maySend(), true);
   node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
   assert.ok(readers.every(({ connection }) => connection.closed));
