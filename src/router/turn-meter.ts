@@ -6,7 +6,7 @@ import { REPAYMENT_MS } from './time-limits.ts';
 import type { Flushable, TurnEnd } from './turn-end.ts';
 
 /** Readers that together take their pages this fast would keep up with single deliveries on a busy machine. */
-const REPAID_BYTES_PER_MS = 160 * 1024;
+export const REPAID_BYTES_PER_MS = 160 * 1024;
 
 export class TurnMeter implements Flushable {
   readonly #meter: OutputMeter;

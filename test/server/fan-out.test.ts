@@ -391,3 +391,20 @@ test('while the share is used up, a link waits for readers that quickly take the
   output.release(output.fullBytes);
   await assertAllReleased(node);
 });
+
+test('while the share is used up, readers of pages get longer for a write than other clients', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 100);
+  const [other] = await crowd(node, 1, 'other');
+  for (const peer of [...readers, other!]) peer.hold(true);
+  await flood(node, 5000);
+  await flood(node, 1, 'other');
+  output.charge(output.fullBytes);
+  await pass(node, 1.6 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(other!.connection.closed && readers.every(({ connection }) => !connection.closed));
+  await pass(node, 2 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(readers.every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
