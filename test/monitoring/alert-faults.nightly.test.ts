@@ -22,6 +22,9 @@ const LARGE_BYTES = 64 * 1024;
 /** Their faults take hours, a broken machine, or a Prometheus. See incidents.test.ts. */
 const ONLY_SIMULATED = [
   'MillraceVanished',
+  'MillraceMessagesDropped',
+  'MillraceJobHeld',
+  'MillraceMessagesWait',
   'MillraceTargetMissing',
   'MillraceMemoryCritical',
   'MillraceMemoryHigh',
