@@ -53,6 +53,12 @@ const OBSTACLES: readonly Obstacle[] = [
   {
     on: 'links',
     isOurs: true,
+    why: "a link clears the last digit of a start time's nanoseconds, which may be its own tag",
+    titles: ['times in a configuration are returned as they were sent'],
+  },
+  {
+    on: 'links',
+    isOurs: true,
     why: 'we announce the subjects of acks for each stream, and not for each consumer',
     titles: [
       ...ACKS_WITHOUT_CONSUMER,
