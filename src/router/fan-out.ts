@@ -15,7 +15,7 @@
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat } from '../protocol/index.ts';
+import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat, RANGE_BYTES } from '../protocol/index.ts';
 import type { Source } from './source.ts';
 import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
 
@@ -120,8 +120,8 @@ export class FanOut implements OpenRun {
       this.#plain = plain;
     }
     const bytes = Page.bytesFor(message, LONGEST_SID);
-    if (++this.#messagesInRow <= SINGLE_MESSAGES || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source))
-      return plain;
+    const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
+    if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
     if (!this.#isOpen || !this.#continues(message, source)) {
       this.end();
       if (!this.#begin(message, source)) return plain;
@@ -181,6 +181,11 @@ export class FanOut implements OpenRun {
     this.#isFinishDue = false;
     this.finish();
   };
+
+  /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */
+  #savesMemory(bytes: number, readers: number): boolean {
+    return this.#share.loanedBytes > this.#share.fullBytes && (bytes - RANGE_BYTES) * readers > FIRST_PAGE_BYTES;
+  }
 
   #continues(message: Message, { publisher, isOwn, reach }: Source): boolean {
     const run = this.#groups[0]!;

@@ -401,10 +401,46 @@ test('while the share is used up, readers of pages get longer for a write than o
   await flood(node, 5000);
   await flood(node, 1, 'other');
   output.charge(output.fullBytes);
-  await pass(node, 1.6 * SHORT_WRITE_DEADLINE_MS);
+  for (let step = 0; step < 4; step++) {
+    for (const reader of readers.slice(0, 20)) reader.takeWrite();
+    await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
+  }
   assert.ok(other!.connection.closed && readers.every(({ connection }) => !connection.closed));
   await pass(node, 2 * SHORT_WRITE_DEADLINE_MS);
   assert.ok(readers.every(({ connection }) => connection.closed));
   output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+test('a crowd that has stopped reading its pages gets no longer for a write, even if one reader continues', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 300);
+  for (const reader of readers) reader.hold(true);
+  await flood(node, 5000);
+  output.charge(output.fullBytes);
+  for (let step = 0; step < 4; step++) {
+    readers[0]!.takeWrite();
+    await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
+  }
+  assert.ok(readers.slice(1).every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+test('messages on alternating subjects behind a large burst close no reader, and arrive in order', async () => {
+  const node = startNode(256 * MIB);
+  const readers = await crowd(node, 100);
+  for (const reader of readers) reader.send('SUB other 2\r\n');
+  await nextTurn();
+  for (const reader of readers) reader.hold(true);
+  readers[0]!.chunks = [];
+  await flood(node, 3000);
+  for (let pair = 0; pair < 250; pair++) for (const subject of ['other', 'wide']) await flood(node, 1, subject);
+  assert.ok(!node.budget.shares.output.isUsedUp && readers.every(({ connection }) => !connection.closed));
+  for (const reader of readers) reader.hold(false);
+  await drained(readers);
+  const [wide, other] = ['wide 1', 'other 2'].map((to) => `MSG ${to} 1024\r\n${PAYLOAD.toString()}\r\n`);
+  assert.ok(Buffer.concat(readers[0]!.chunks).toString() === wide!.repeat(3000) + (other! + wide!).repeat(250));
   await assertAllReleased(node);
 });
