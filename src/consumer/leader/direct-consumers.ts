@@ -18,10 +18,6 @@ export class DirectConsumers {
   readonly index = new RegistrationIndex();
   readonly #registrations = new Map<string, Registration>();
 
-  get size(): number {
-    return this.#registrations.size;
-  }
-
   get(name: string): Registration | undefined {
     return this.#registrations.get(name);
   }

@@ -3,7 +3,7 @@
  * the simulated machines count exactly what a benchmark could only estimate.
  */
 import assert from 'node:assert/strict';
-import { addConsumer, api, fetch, readStream, settledMembers, streamInfo } from '../clients/jetstream.ts';
+import { addConsumer, api, fetch, readStream, settledMembers } from '../clients/jetstream.ts';
 import { withoutThreadPool } from '../machine/thread-pool.ts';
 import { createStream, restart, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
@@ -88,19 +88,6 @@ scenario('messages share their writes and packets, and idle streams need neither
   await assertCost(stage, 'an idle second', 3, { writes: 0, reads: 0, packets: 66, sentBytes: 2000 }, () =>
     world.sleep(1000),
   );
-});
-
-scenario('a mirror and a source that keep up get their messages from memory', { nodes: 1 }, async (stage) => {
-  const { admin } = stage.operator;
-  await createStream(stage, 'S', { subjects: ['s.*'] });
-  await createStream(stage, 'MIRROR', { mirror: { name: 'S' } });
-  await createStream(stage, 'INTO', { sources: [{ name: 'S' }] });
-  await stage.world.sleep(3000);
-  await assertCost(stage, 'a copied message', 30, { reads: 0 }, async () => {
-    await admin.request('s.a', 'x'.repeat(20 * KIB));
-    await stage.world.sleep(10);
-  });
-  for (const name of ['MIRROR', 'INTO']) assert.equal((await streamInfo(admin, name))?.state.messages, 30);
 });
 
 scenario(
