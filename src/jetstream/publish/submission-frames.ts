@@ -1,8 +1,9 @@
 /**
  * Encodes and decodes the publishes that are forwarded to a stream's leader, and their outcomes.
  *
- * submission: `u32 group | u32 id | u32 count | u32 replies | (u32 ordinal | u32 length | reply)… | messages`. The
- * replies are the reply subjects of fast batches.
+ * submission: `u32 group | u32 id | u32 count | u32 replies | [f64 term] | (u32 ordinal | u32 length | reply)… |
+ * messages`. The replies are the reply subjects of fast batches. The term is there if `HAS_TERM` is added to their
+ * number.
  *
  * outcome: `u32 group | u32 id | u8 kind | f64 appliedIndex | …`, followed for `applied` by `f64 firstSeq | u32
  * exceptions | (u32 ordinal | u8 flags | u32 length | reply)…` with the flags 1 for stored and 2 for not answered, and
@@ -22,6 +23,8 @@ export const LATER_SUBMISSION = 2 ** 30;
 export const FIRST_SUBMISSION = 2 ** 31;
 
 const SUBMISSION_HEADER_BYTES = 16;
+const HAS_TERM = 2 ** 31;
+const TERM_BYTES = 8;
 const BATCH_REPLY_HEADER_BYTES = 8;
 /** The fields of an `applied` outcome without exceptions. Other outcomes are filled up to this size with zeros. */
 export const OUTCOME_BYTES = 29;
@@ -36,6 +39,8 @@ export interface SubmissionFrame {
   readonly group: GroupId;
   readonly id: number;
   readonly count: number;
+  /** The term in which the sender knew the receiver as leader. Undefined below `LEVEL_OF.submissionTerms`. */
+  readonly term: number | undefined;
   readonly batchReplies: readonly BatchReply[];
   /** Points into the frame's buffer. */
   readonly messages: Buffer;
@@ -49,11 +54,14 @@ export interface OutcomeFrame {
   readonly appliedIndex: LogIndex;
 }
 
-export function encodeSubmission({ group, id, count, batchReplies, messages }: SubmissionFrame): Buffer {
+export function encodeSubmission({ group, id, count, term, batchReplies, messages }: SubmissionFrame): Buffer {
   const replies = batchReplies.map(({ reply }) => Buffer.from(reply));
   const replyBytes = replies.reduce((sum, reply) => sum + BATCH_REPLY_HEADER_BYTES + reply.length, 0);
-  const writer = new ByteWriter(Buffer.allocUnsafe(SUBMISSION_HEADER_BYTES + replyBytes + messages.length));
-  writer.u32(group).u32(id).u32(count).u32(replies.length);
+  const headerBytes = SUBMISSION_HEADER_BYTES + (term === undefined ? 0 : TERM_BYTES);
+  const writer = new ByteWriter(Buffer.allocUnsafe(headerBytes + replyBytes + messages.length));
+  writer.u32(group).u32(id).u32(count);
+  if (term === undefined) writer.u32(replies.length);
+  else writer.u32(replies.length + HAS_TERM).f64(term);
   replies.forEach((reply, i) => writer.u32(batchReplies[i]!.ordinal).u32(reply.length).bytes(reply));
   return writer.bytes(messages).finish();
 }
@@ -64,11 +72,13 @@ export function decodeSubmission(frame: Buffer): SubmissionFrame | undefined {
   const group = reader.u32() as GroupId;
   const id = reader.u32();
   const count = reader.u32();
+  const replies = reader.u32();
+  const term = replies >= HAS_TERM ? reader.f64() : undefined;
   const batchReplies: BatchReply[] = [];
-  for (let left = reader.u32(); left > 0 && !reader.isCut; left--) {
+  for (let left = replies % HAS_TERM; left > 0 && !reader.isCut; left--) {
     batchReplies.push({ ordinal: reader.u32(), reply: reader.text(reader.u32()) });
   }
-  return reader.isCut ? undefined : { group, id, count, batchReplies, messages: reader.rest() };
+  return reader.isCut ? undefined : { group, id, count, term, batchReplies, messages: reader.rest() };
 }
 
 export function encodeOutcome({ group, id, outcome, appliedIndex }: OutcomeFrame): Buffer {
