@@ -17,6 +17,7 @@ export class WriteTurns {
   readonly #runtime: Pick<Runtime, 'defer'>;
   readonly #share: MemoryShare;
   readonly #waiting = new Fifo<TurnTaker>();
+  #turnBytes = TURN_BYTES;
   #writtenBytes = 0;
   #isTurnDue = false;
 
@@ -31,9 +32,15 @@ export class WriteTurns {
     this.#serve();
   }
 
+  /** Call this when a stopping server has closed its clients. Output that waited any longer might never be written. */
+  liftLimit(): void {
+    this.#turnBytes = Infinity;
+    this.#serve();
+  }
+
   /** When memory is low, nothing is held back. */
   #serve(): void {
-    while (this.#waiting.size > 0 && (this.#writtenBytes < TURN_BYTES || this.#share.isLow))
+    while (this.#waiting.size > 0 && (this.#writtenBytes < this.#turnBytes || this.#share.isLow))
       this.#writtenBytes += this.#waiting.shift()!.takeTurn();
     if (this.#isTurnDue || this.#writtenBytes === 0) return;
     this.#isTurnDue = true;

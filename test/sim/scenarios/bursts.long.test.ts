@@ -1,5 +1,6 @@
 /** Tests that no sender's burst closes readers that keep up, although its copies exceed the memory for output. */
 import assert from 'node:assert/strict';
+import { LAST_COPIES_MS } from '../../../src/jetstream/time-limits.ts';
 import { THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { Device } from '../clients/device.ts';
@@ -186,13 +187,37 @@ scenario(
   async (stage) => {
     const { world, operator } = stage;
     await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
-    const tallies = subscribeAll(stage, () => 'out');
+    // Members of queue groups get copies of their own. On shared pages the burst would fit, and no copy would wait.
+    const tallies = subscribeAll(
+      stage,
+      () => 'out',
+      (at) => `group${at}`,
+    );
     await world.sleep(2000);
     const burst = burstOf(800, 1900);
     await Promise.all(burst.map((payload) => operator.admin.request('in', payload)));
     world.node('n1').beginStop('stop');
+    await world.sleep(LAST_COPIES_MS - QUIET_MS);
+    assert.ok(world.node('n1').heldMemory()['republishes']! > 0, 'copies still wait');
     // That may close the other readers.
-    await world.within(20_000, 'a reader has all copies', () => tallies.some(({ count }) => count === burst.length));
+    await world.within(17_000, 'a reader has all copies', () => tallies.some(({ count }) => count === burst.length));
+  },
+);
+
+// At the usual share of each turn, writing the pages would take three times as long as closed connections linger.
+scenario(
+  "a stopping server with long turns writes the rest of a burst's pages to all readers",
+  { ...withTurnsOf(300), ...THIRD_TIER },
+  async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
+    const tallies = subscribeAll(stage, () => 'out');
+    await world.sleep(2000);
+    const burst = burstOf(800, 1900);
+    await Promise.all(burst.map((payload) => operator.admin.request('in', payload)));
+    assert.equal(world.node('n1').heldMemory()['republishes'], 0, 'all copies are on pages');
+    world.node('n1').beginStop('stop');
+    await world.within(20_000, 'all copies arrive', () => tallies.every(({ count }) => count === burst.length));
   },
 );
 
