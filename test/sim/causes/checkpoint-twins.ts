@@ -119,7 +119,7 @@ function twinOf({ machine, handle }: CheckpointedReplica, pages: PageMap, runtim
   const nothing = (): void => undefined;
   if (machine instanceof CatalogueMachine) {
     const listener = { applied: nothing, statusChanged: nothing, canProposeAgain: nothing, closed: nothing };
-    return new CatalogueMachine(new CatalogueState(), listener, privateOf(machine, '#newestLevel') as number);
+    return new CatalogueMachine(new CatalogueState(), listener);
   }
   assert(machine instanceof Stream);
   const { account, config, revision, createdUs } = privateOf(machine, '#options') as StreamOptions;

@@ -107,7 +107,8 @@ rule(SeqList, {
   content: (list) => (list.isReady ? list.seqs : new Later(() => list.isReady && list.seqs)),
 });
 rule(CatalogueMachine, {
-  without: 'reservedBelow #shown #shownThrough #listener #changed #frozen #frozenHead #written #showsDiverged',
+  without:
+    'reservedBelow #shown #shownThrough #listener #newestLevel #changed #frozen #frozenHead #written #showsDiverged',
 });
 rule(CatalogueState, { without: '#sorted #subjects #listeners' });
 
