@@ -10,22 +10,14 @@
  * reader may not see, and a stalled reader keeps little more alive than it has pending.
  *
  * Runs cost so little that a burst can outrun readers which would keep up with single deliveries, and its sender is
- * slowed down only after all that is under way has arrived. So runs may use only a part of each reader's `max_pending`,
- * and of the share for output. Beyond that all get single deliveries, and the work of copying sets the pace.
+ * slowed down only after all that is under way has arrived. So while one subscriber lacks the capacity for that, all get
+ * single deliveries, and the work of copying sets the pace.
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import {
-  MAX_PAGE_BYTES,
-  MAX_USAGE_FOR_RUNS,
-  type Message,
-  type OpenRun,
-  Page,
-  type PageFormat,
-} from '../protocol/index.ts';
+import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat, RANGE_BYTES } from '../protocol/index.ts';
 import type { Source } from './source.ts';
 import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
-import { BURST_END_MS } from './time-limits.ts';
 
 /** For fewer readers, copies cost less than a run. */
 export const MIN_READERS = 4;
@@ -39,6 +31,8 @@ const FIRST_PAGE_BYTES = 2 * 1024;
 const ALL_PAGES_BYTES = 1024 * 1024;
 /** With a longer id, a run could be many times as long for its reader as it is on the page. */
 const MAX_SID_BYTES = 24;
+/** Copies of a run would take at most this part of the free memory for output, so that senders are paused in time. */
+const FREE_MEMORY_SHARE = 1 / 4;
 
 type Subscriptions = readonly Subscription[];
 /** Returns the message as the account behind an import sees it. */
@@ -55,6 +49,7 @@ class Group implements Run {
   start = 0;
   end = 0;
   countedBytes = 0;
+  weight = 0;
   isOwn = false;
   isStoredCopy = false;
   publisher: Run['publisher'];
@@ -103,10 +98,8 @@ export class FanOut implements OpenRun {
   #watchers: Subscriptions = [];
   #isOpen = false;
   #reachesImporters = false;
-  /** The share for output has room for this many further bytes in the open run. */
+  /** The run ends when it has taken this many further bytes. */
   #leftBytes = 0;
-  /** Defined while a burst lasts that has outgrown that room: when its latest message came. */
-  #overflowMs: number | undefined;
   /** Groups whose run has ended, and whose readers have not looked at their backlog yet. */
   #unsettled: Group[] = [];
   #isFinishDue = false;
@@ -119,17 +112,16 @@ export class FanOut implements OpenRun {
 
   /**
    * Adds the message to a run if it can, and returns the subscribers that must still get it singly. Call `settle` after
-   * those.
+   * those. `weight`: the memory that a single delivery would take for each subscriber.
    */
-  add(plain: Subscriptions, message: Message, source: Source): Subscriptions {
+  add(plain: Subscriptions, message: Message, source: Source, weight: number): Subscriptions {
     if (!isSame(plain, this.#plain)) {
       this.forget();
       this.#plain = plain;
     }
     const bytes = Page.bytesFor(message, LONGEST_SID);
-    if (++this.#messagesInRow <= SINGLE_MESSAGES || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source))
-      return plain;
-    if (this.#isOverflowing()) return plain;
+    const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
+    if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
     if (!this.#isOpen || !this.#continues(message, source)) {
       this.end();
       if (!this.#begin(message, source)) return plain;
@@ -138,8 +130,9 @@ export class FanOut implements OpenRun {
       const seen = this.#seenBy(group.via, message);
       group.page.add(seen, group.format);
       group.countedBytes += group.format.countedBytes(seen);
+      group.weight += weight;
     }
-    if ((this.#leftBytes -= bytes) <= 0) this.#overflow();
+    if ((this.#leftBytes -= bytes) <= 0) this.end();
     return this.#singles;
   }
 
@@ -189,21 +182,9 @@ export class FanOut implements OpenRun {
     this.finish();
   };
 
-  /**
-   * Delivers the rest of the burst singly. If runs resumed whenever pages were written, they would fill the readers'
-   * sockets at once, and leave no slack for a reader that is a little slower than single deliveries.
-   */
-  #overflow(): void {
-    this.end();
-    this.#overflowMs = this.#runtime.monotonicMs();
-  }
-
-  /** Call this for each message that could go into a run, because it prolongs the burst. */
-  #isOverflowing(): boolean {
-    if (this.#overflowMs === undefined) return false;
-    const nowMs = this.#runtime.monotonicMs();
-    this.#overflowMs = nowMs - this.#overflowMs < BURST_END_MS ? nowMs : undefined;
-    return this.#overflowMs !== undefined;
+  /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */
+  #savesMemory(bytes: number, readers: number): boolean {
+    return this.#share.loanedBytes > this.#share.fullBytes && (bytes - RANGE_BYTES) * readers > FIRST_PAGE_BYTES;
   }
 
   #continues(message: Message, { publisher, isOwn, reach }: Source): boolean {
@@ -221,12 +202,6 @@ export class FanOut implements OpenRun {
 
   /** Opens a run for the subscribers that take this message in one. Returns false if there are none. */
   #begin(message: Message, { publisher, isOwn, reach }: Source): boolean {
-    const { usageAsCopies, limitBytes } = this.#share;
-    const leftBytes = ((MAX_USAGE_FOR_RUNS - usageAsCopies) * limitBytes) / this.#plain.length;
-    if (leftBytes < Page.bytesFor(message, LONGEST_SID)) {
-      this.#overflow();
-      return false;
-    }
     const audience = (this.#audience ??= new Audience(this.#plain));
     const maxPageBytes = Math.min(MAX_PAGE_BYTES, ALL_PAGES_BYTES / audience.crowds.size);
     if (audience.crowds.size === 0 || message.bodyBytes > maxPageBytes) return false;
@@ -263,7 +238,7 @@ export class FanOut implements OpenRun {
     this.#groups = groups;
     this.#singles = singles;
     this.#watchers = watchers;
-    this.#leftBytes = leftBytes;
+    this.#leftBytes = ((this.#share.limitBytes - this.#share.heldBytes) * FREE_MEMORY_SHARE) / this.#plain.length;
     this.#reachesImporters = reach.importers;
     this.#isOpen = groups.length > 0;
     if (this.#isOpen && !this.#isFinishDue) {

@@ -4,12 +4,12 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
-import { BURST_END_MS } from '../../src/router/time-limits.ts';
+import { REPAYMENT_MS } from '../../src/router/time-limits.ts';
 import type { ConnectionLimits } from '../../src/server/connection-context.ts';
 import type { ClientConnection } from '../../src/server/connection.ts';
 import { type Authenticator, type Identity, openAuthenticator } from '../../src/server/rights/connection-auth.ts';
 import { UserPermissions } from '../../src/server/rights/permissions.ts';
-import { LINGER_MS } from '../../src/server/time-limits.ts';
+import { LINGER_MS, SHORT_WRITE_DEADLINE_MS } from '../../src/server/time-limits.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { startServer, type TestServer, until } from './harness.ts';
@@ -150,10 +150,6 @@ let messagesInRuns = 0;
 async function play(seed: number, usesRuns: boolean): Promise<{ output: Buffer; counts: unknown }[]> {
   const random = new Random(seed).fork();
   const node = startNode(random.pick([512, 8192]) * MIB);
-  // Sometimes other readers have left so little room for runs that a series changes to single deliveries.
-  const { output } = node.budget.shares;
-  const othersBytes = random.chance(0.3) ? output.fullBytes / 4 - 500 * KIB : 0;
-  output.loanedBytes += othersBytes;
   const { router } = node.frontEnd;
   const { fanOut } = router.path;
   const add = fanOut.add.bind(fanOut);
@@ -192,7 +188,6 @@ async function play(seed: number, usesRuns: boolean): Promise<{ output: Buffer; 
     output: Buffer.concat(chunks!),
     counts: [{ ...connection.traffic }, connection.subscriptionReports()],
   }));
-  output.loanedBytes -= othersBytes;
   await assertAllReleased(node);
   return results;
 }
@@ -211,8 +206,6 @@ test('with any mix of clients and operations, each connection gets the bytes tha
 
 // ---- turns and memory ------------------------------------------------------------------------------------------------
 
-/** With this memory limit, the bursts below fit on pages. */
-const AMPLE_BYTES = 16_384 * MIB;
 const PAYLOAD = Buffer.alloc(KIB, 'x');
 const MESSAGE_BYTES = 'MSG wide 1 1024\r\n\r\n'.length + KIB;
 
@@ -228,7 +221,7 @@ async function flood({ frontEnd: { router }, runtime }: Node, count: number, sub
 }
 
 test('a burst for many readers takes its own size in memory, and other clients are served while it is written', async () => {
-  const node = startNode(AMPLE_BYTES);
+  const node = startNode(1024 * MIB);
   const readers = await crowd(node, 100, 'wide', 9);
   const [bystander] = await crowd(node, 1, 'other');
   await flood(node, 2000);
@@ -250,43 +243,8 @@ test('readers that keep up get a long burst, although they wait for their turns 
   await assertAllReleased(node);
 });
 
-for (const limitMiB of [256, 1024, 4096]) {
-  test(`at ${limitMiB} MiB, a burst gets no more lead on its readers than a quarter of the share could hold as copies`, async () => {
-    const node = startNode(limitMiB * MIB);
-    const { output } = node.budget.shares;
-    const readers = await crowd(node, 100);
-    let mostLoanedBytes = 0;
-    for (let left = 100; left > 0; left--) {
-      await flood(node, 40);
-      mostLoanedBytes = Math.max(mostLoanedBytes, output.loanedBytes);
-    }
-    assert.ok(mostLoanedBytes > output.fullBytes / 16 && mostLoanedBytes < output.fullBytes / 4);
-    await drained(readers);
-    assert.ok(readers.every(({ bytes }) => bytes === 4000 * MESSAGE_BYTES));
-    await assertAllReleased(node);
-  });
-}
-
-test('a burst that has outgrown the share stays off pages until it ends, even if its readers catch up', async () => {
-  const node = startNode(256 * MIB);
-  const { output } = node.budget.shares;
-  const readers = await crowd(node, 100);
-  await flood(node, 200);
-  await drained(readers);
-  const loanedAfter = async (pauseMs: number): Promise<number> => {
-    await pass(node, pauseMs);
-    await flood(node, 50);
-    const { loanedBytes } = output;
-    await drained(readers);
-    return loanedBytes;
-  };
-  for (let left = 3; left > 0; left--) assert.equal(await loanedAfter(BURST_END_MS / 2), 0);
-  assert.ok((await loanedAfter(BURST_END_MS)) > 0);
-  await assertAllReleased(node);
-});
-
 test('with a low max_pending, a burst gets no lead on its readers', async () => {
-  const node = startNode(AMPLE_BYTES, { maxPending: 32 * MIB });
+  const node = startNode(1024 * MIB, { maxPending: 32 * MIB });
   const readers = await crowd(node, 50, 'wide', 2);
   await flood(node, 1000);
   await nextTurn();
@@ -312,7 +270,7 @@ test('while one reader is a quarter of max_pending behind, a burst gets no lead 
 });
 
 test('neither the write deadline nor PINGs close a reader that waits for its turn', async () => {
-  const node = startNode(AMPLE_BYTES, { writeDeadlineMs: 100, pingIntervalMs: 100, pingMax: 1 });
+  const node = startNode(1024 * MIB, { writeDeadlineMs: 100, pingIntervalMs: 100, pingMax: 1 });
   const readers = await crowd(node, 100);
   for (const reader of readers) reader.send('PING\r\n');
   await flood(node, 2000);
@@ -322,7 +280,7 @@ test('neither the write deadline nor PINGs close a reader that waits for its tur
 });
 
 test('a server that stops writes the rest of a burst first', async () => {
-  const node = startNode(AMPLE_BYTES);
+  const node = startNode(1024 * MIB);
   const readers = await crowd(node, 50);
   await flood(node, 1000);
   const stop = { hasEnded: false };
@@ -332,7 +290,7 @@ test('a server that stops writes the rest of a burst first', async () => {
 });
 
 test('a stalled reader keeps no pages alive for the few messages that it shares with others', async () => {
-  const node = startNode(AMPLE_BYTES);
+  const node = startNode(1024 * MIB);
   const readers = await crowd(node, 4, '*');
   const [stalled] = await crowd(node, 1, 'rare');
   stalled!.hold(true);
@@ -346,7 +304,7 @@ test('a stalled reader keeps no pages alive for the few messages that it shares 
 });
 
 test('a large message is not copied for each of many accounts that import it', async () => {
-  const node = startNode(AMPLE_BYTES);
+  const node = startNode(1024 * MIB);
   const { router } = node.frontEnd;
   const same = { subject: 'wide', local: 'wide', localMapping: 'wide', remoteMapping: 'wide' };
   const readers = Array.from({ length: 240 }, (_, at) => {
@@ -389,7 +347,7 @@ test('crowds that read nothing stay within the share, and are closed before a cr
     const some = await crowd(node, 5, `stalled${at}`, 5);
     for (const peer of some) peer.hold(true);
     stalled.push(...some);
-    for (let left = 20; left > 0; left--) await Promise.all([flood(node, 20), flood(node, 20, `stalled${at}`)]);
+    await Promise.all([flood(node, 400), flood(node, 400, `stalled${at}`)]);
     assert.ok(output.heldBytes <= 1.5 * output.fullBytes);
   }
   await drained(fast);
@@ -399,12 +357,90 @@ test('crowds that read nothing stay within the share, and are closed before a cr
 });
 
 test('a reader that falls behind a publisher of its own node stalls that in time', async () => {
-  const node = startNode(AMPLE_BYTES, { maxPending: 200 * KIB });
+  const node = startNode(1024 * MIB, { maxPending: 200 * KIB });
   const readers = await crowd(node, 5);
   const [sender] = await crowd(node, 1, 'other');
   readers[0]!.hold(true);
   sender!.send(`PUB wide 1024\r\n${PAYLOAD.toString()}\r\n`.repeat(1000));
   await nextTurn();
   assert.ok(!readers[0]!.connection.closed && sender!.connection.report().stalls === 1);
+  await assertAllReleased(node);
+});
+
+test('while the share is used up, a link waits for readers that quickly take their pages, but not for others', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 50);
+  for (const reader of readers) reader.hold(true);
+  await flood(node, 3000);
+  const meter = node.frontEnd.router.newTurnMeter();
+  const maySend = (): Promise<boolean> => nextTurn().then(() => meter.maySend());
+  output.charge(output.fullBytes);
+  await maySend();
+  node.runtime.advance(REPAYMENT_MS);
+  assert.equal(await maySend(), true);
+  // Each takes a lump, as a full socket does, and then nothing for a while.
+  for (const reader of readers) reader.takeWrite();
+  assert.equal(await maySend(), false);
+  node.runtime.advance(REPAYMENT_MS / 5);
+  assert.equal(await maySend(), false);
+  node.runtime.advance(REPAYMENT_MS / 2);
+  assert.equal(await maySend(), true);
+  node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(readers.every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+test('while the share is used up, readers of pages get longer for a write than other clients', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 100);
+  const [other] = await crowd(node, 1, 'other');
+  for (const peer of [...readers, other!]) peer.hold(true);
+  await flood(node, 5000);
+  await flood(node, 1, 'other');
+  output.charge(output.fullBytes);
+  for (let step = 0; step < 4; step++) {
+    for (const reader of readers.slice(0, 20)) reader.takeWrite();
+    await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
+  }
+  assert.ok(other!.connection.closed && readers.every(({ connection }) => !connection.closed));
+  await pass(node, 2 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(readers.every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+test('a crowd that has stopped reading its pages gets no longer for a write, even if one reader continues', async () => {
+  const node = startNode(256 * MIB);
+  const { output } = node.budget.shares;
+  const readers = await crowd(node, 300);
+  for (const reader of readers) reader.hold(true);
+  await flood(node, 5000);
+  output.charge(output.fullBytes);
+  for (let step = 0; step < 4; step++) {
+    readers[0]!.takeWrite();
+    await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
+  }
+  assert.ok(readers.slice(1).every(({ connection }) => connection.closed));
+  output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+test('messages on alternating subjects behind a large burst close no reader, and arrive in order', async () => {
+  const node = startNode(256 * MIB);
+  const readers = await crowd(node, 100);
+  for (const reader of readers) reader.send('SUB other 2\r\n');
+  await nextTurn();
+  for (const reader of readers) reader.hold(true);
+  readers[0]!.chunks = [];
+  await flood(node, 3000);
+  for (let pair = 0; pair < 250; pair++) for (const subject of ['other', 'wide']) await flood(node, 1, subject);
+  assert.ok(!node.budget.shares.output.isUsedUp && readers.every(({ connection }) => !connection.closed));
+  for (const reader of readers) reader.hold(false);
+  await drained(readers);
+  const [wide, other] = ['wide 1', 'other 2'].map((to) => `MSG ${to} 1024\r\n${PAYLOAD.toString()}\r\n`);
+  assert.ok(Buffer.concat(readers[0]!.chunks).toString() === wide!.repeat(3000) + (other! + wide!).repeat(250));
   await assertAllReleased(node);
 });

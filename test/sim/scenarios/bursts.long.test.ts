@@ -10,8 +10,6 @@ import { createStream, scenario, type ScenarioOptions } from '../scenario.ts';
 import { HUB, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
 
-/** With so much memory, a whole burst fits on shared pages. */
-const AMPLE_LIMITS = { memoryMiB: 16_384, maxPendingKiB: 65_536, maxPayloadKiB: 1024 };
 const SINGLE: ScenarioOptions = {
   nodes: 1,
   // A burst makes about twice as much output as its share allows.
@@ -75,7 +73,7 @@ async function expectWhole(stage: Stage, tallies: readonly Tally[], sender: Clie
 async function frozenReaders(stage: Stage): Promise<{ readonly flood: () => void }> {
   const options = { node: stage.world.node('n1'), stays: true };
   const readers = Array.from({ length: READERS }, () => stage.client('frozen', options));
-  // A member of a queue group gets copies of its own, so no part of the flood is on shared pages.
+  // A member of a queue group gets copies of its own. On shared pages, the flood would fit.
   for (const [at, reader] of readers.entries()) reader.subscribe('flood', () => undefined, `group${at}`);
   const sender = stage.client('sender', options);
   await stage.world.sleep(QUIET_MS);
@@ -189,7 +187,7 @@ scenario(
   async (stage) => {
     const { world, operator } = stage;
     await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
-    // Members of queue groups get copies of their own, so no part of the burst is on shared pages.
+    // Members of queue groups get copies of their own. On shared pages the burst would fit, and no copy would wait.
     const tallies = subscribeAll(
       stage,
       () => 'out',
@@ -209,7 +207,7 @@ scenario(
 // At the usual share of each turn, writing the pages would take three times as long as closed connections linger.
 scenario(
   "a stopping server with long turns writes the rest of a burst's pages to all readers",
-  { ...withTurnsOf(300), ...THIRD_TIER, limits: AMPLE_LIMITS },
+  { ...withTurnsOf(300), ...THIRD_TIER },
   async (stage) => {
     const { world, operator } = stage;
     await createStream(stage, 'S', { subjects: ['in'], republish: { src: 'in', dest: 'out' } });
