@@ -1,6 +1,7 @@
 /** Checks an upgrade under load, in the same way for all installations on Kubernetes. */
 import assert from 'node:assert/strict';
 import type { Kubernetes } from '../kubernetes.ts';
+import { until } from '../shell.ts';
 
 const KEPT = { replicas: 3, messages: 100 };
 
@@ -8,6 +9,8 @@ const KEPT = { replicas: 3, messages: 100 };
 export async function checkUpgrade(cluster: Kubernetes, upgrade: () => Promise<unknown>): Promise<string> {
   const target = await cluster.target();
   await cluster.client.call('fill', target, 'KEPT', KEPT);
+  // A job can't be changed. The one that makes the passwords stays for a minute after it has finished.
+  await until('the jobs of the installation are gone', async () => (await cluster.kubectl('get jobs -o name')) === '');
   const figures = await cluster.underLoad('upgrade', upgrade);
   assert.equal(await cluster.client.call('count', target, 'KEPT'), KEPT.messages);
   const servers = await cluster.millrace('server ls 3 --wait 3s');
