@@ -1,6 +1,6 @@
 {{/* Fails the rendering for values that would be ignored, or that can't work together. */}}
 {{- define "millrace.checks" -}}
-{{- if .Values.config.gateway.enabled }}{{ fail "config.gateway: this server has none; docs/kubernetes.md says what to do instead" }}{{ end }}
+{{- if .Values.config.gateway.enabled }}{{ fail "config.gateway: this server has none; use one cluster, or leaf nodes (docs/leafnodes.md)" }}{{ end }}
 {{- if .Values.config.profiling.enabled }}{{ fail "config.profiling: this server has no profiling port; set config.profiling.enabled to false" }}{{ end }}
 {{- if and .Values.config.mqtt.enabled (not (or .Values.config.jetstream.enabled .Values.config.leafnodes.enabled)) }}{{ fail "config.mqtt: sessions are stored in streams, so set config.jetstream.enabled" }}{{ end }}
 {{- if contains "$tplYaml" (toJson .Values) }}{{ fail "values with $tplYaml are not supported: write out what they stand for" }}{{ end }}
