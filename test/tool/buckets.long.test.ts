@@ -124,6 +124,19 @@ describe('key-value buckets', () => {
     await kv('rm', name, '--force');
   });
 
+  test('compact keeps a value whose operation it does not know', async () => {
+    const name = uniqueName('odd');
+    await kv('add', name);
+    const client = await connect({ servers: millrace.url });
+    const operation = headers();
+    operation.set('KV-Operation', 'SET');
+    await client
+      .request(`$KV.${name}.key`, 'value', { headers: operation, timeout: 10_000 })
+      .finally(() => client.close());
+    assert.match(await kv('compact', name, '--older-than', '0', '--force'), /: 0 messages\./);
+    await kv('rm', name, '--force');
+  });
+
   test('a mirror has the keys of its origin, and writes go to the origin', async () => {
     const [origin, copy] = [uniqueName('origin'), uniqueName('copy')];
     await kv('add', origin);

@@ -136,7 +136,7 @@ async function purgeDeletedKeys(api: ApiClient, kv: Bucket, beforeMs: number): P
   for await (const { key, operation, revision, created } of await kv.history({ key: '>', headers_only: true })) {
     // A client can publish a marker to a subject with a wildcard. As a purge's filter, that would match other keys.
     if (!isLiteralSubject(key)) continue;
-    if (operation === 'PUT') ends.delete(key);
+    if (operation !== 'DEL' && operation !== 'PURGE') ends.delete(key);
     else ends.set(key, created.getTime() < beforeMs ? revision + 1 : revision);
   }
   const answers = await mapConcurrently([...ends], ([key, seq]) =>
