@@ -198,7 +198,7 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
   [
     'a restore forgets the ids of removed messages',
     'jetstream/requests/archives/restore-session.ts',
-    'this.#options.target.takesIds',
+    'target.takesIds',
     'mutant(ID, $&, false)',
   ],
   [

@@ -178,3 +178,31 @@ for (const removed of [[], [1], [2], [1, 2]]) {
     },
   );
 }
+
+for (const [usedMiB, takesIds] of [
+  [400, true],
+  [600, false],
+] as const) {
+  scenario(
+    `a node that uses ${usedMiB} of its 1,024 MiB restores a stream ${takesIds ? 'with' : 'without'} its many ids`,
+    { nodes: 1, inspected: {} },
+    async (stage) => {
+      const shop = new Shop(stage);
+      await shop.create({ S: { subjects: ['s'], max_msgs: 1, duplicate_window: 600e9 } });
+      const publish = async (number: number): Promise<number> => {
+        const headers = { 'Nats-Msg-Id': `${number}`.padStart(1000, '0') };
+        const answer = await stage.operator.admin.request('s', `${number}`, { headers });
+        return (JSON.parse(answer!.payload) as { seq: number }).seq;
+      };
+      for (let number = 1; number <= 100; number++) await publish(number);
+      await shop.run('stream backup S DIR');
+      await shop.lose('S');
+      const node = stage.world.nodes[0]!;
+      node.shortageMiB = usedMiB;
+      node.isShortOfMemory = true;
+      await shop.run('stream restore DIR');
+      assert.equal(node.logged.has('stream.restoredWithoutIds'), !takesIds);
+      assert.deepEqual([await publish(100), await publish(1)], [100, takesIds ? 1 : 101]);
+    },
+  );
+}

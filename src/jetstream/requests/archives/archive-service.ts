@@ -93,6 +93,7 @@ export class ArchiveService {
     const session = new RestoreSession({
       router,
       runtime,
+      logger,
       target: this.#target,
       share,
       assignment,
