@@ -7,16 +7,13 @@ import { MQTT_STREAM_PREFIX } from '../../base/api/mqtt-session-api.ts';
 import { startsWith } from '../../base/bytes/starts-with.ts';
 import { SliceMeter, spend, type Sliced } from '../../base/concurrency/slices.ts';
 import { REDRIVE_ID_PREFIX } from '../../base/delivery/dead-letter-headers.ts';
-import { cacheBytes } from '../../base/platform/memory-limit.ts';
 import { MAX_GAP } from '../entries/sequenced-batch.ts';
 import type { MessageView } from '../messages/message-format.ts';
 import type { ReplicatedState } from '../replicated-state.ts';
 import { ENTRY_BYTES } from './dedupe-window.ts';
 
 /** They are part of one JSON document, which is written and parsed without a pause. Older ones are left out. */
-export const MAX_SAVED_ID_BYTES = 8 * 1024 * 1024;
-/** The document takes several times their size while it is written, so a node with little memory saves fewer. */
-const SAVED_ID_BYTES = cacheBytes(MAX_SAVED_ID_BYTES / 2 ** 20);
+export const MAX_SAVED_ID_BYTES = 1024 * 1024;
 /**
  * A restore fills a narrow gap between two ids with stubs, and begins a new entry after a wide one, while its sender waits
  * for a single answer. So it spends at most this many stubs on ids, and an entry counts as `STUBS_PER_ENTRY`.
@@ -34,13 +31,13 @@ export function* savedIds({ dedupe, store, config }: ReplicatedState): Sliced<Bu
   if (config.name.startsWith(MQTT_STREAM_PREFIX)) return NONE;
   const meter = new SliceMeter();
   let ids = NONE;
-  let at = SAVED_ID_BYTES;
+  let at = MAX_SAVED_ID_BYTES;
   for (let ordinal = dedupe.head + dedupe.size - 1; ordinal >= dedupe.head; ordinal--) {
     const seq = dedupe.seqAt(ordinal);
     if (seq > 0 && !store.isLive(seq)) {
       const start = at - dedupe.bytesAt(ordinal);
       if (start < 0) break;
-      if (ids === NONE) ids = Buffer.allocUnsafeSlow(SAVED_ID_BYTES);
+      if (ids === NONE) ids = Buffer.allocUnsafeSlow(MAX_SAVED_ID_BYTES);
       dedupe.encode(ordinal, ids, start, dedupe.pausedUs);
       if (!startsWith(ids, start + ENTRY_BYTES, at, REDRIVE_ID)) at = start;
     }
