@@ -16,6 +16,7 @@
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat, RANGE_BYTES } from '../protocol/index.ts';
+import { Repayment } from './repayment.ts';
 import type { Source } from './source.ts';
 import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
 
@@ -87,6 +88,7 @@ export class FanOut implements OpenRun {
   readonly #runtime: Runtime;
   readonly #share: MemoryShare;
   readonly #through: Through;
+  readonly #repayment: Repayment;
   /** The subscribers of the last message, and the number of messages that they have had in a row. */
   #plain: Subscriptions = [];
   #messagesInRow = 0;
@@ -108,6 +110,7 @@ export class FanOut implements OpenRun {
     this.#runtime = runtime;
     this.#share = share;
     this.#through = through;
+    this.#repayment = new Repayment(share, runtime);
   }
 
   /**
@@ -119,6 +122,7 @@ export class FanOut implements OpenRun {
       this.forget();
       this.#plain = plain;
     }
+    if (this.#awaitsRepayment(plain)) this.#stallForRepayment(plain, source);
     const bytes = Page.bytesFor(message, LONGEST_SID);
     const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
     if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
@@ -181,6 +185,15 @@ export class FanOut implements OpenRun {
     this.#isFinishDue = false;
     this.finish();
   };
+
+  /** A publisher waits only for its own subscribers, and never for a message that has few of them. */
+  #awaitsRepayment(plain: Subscriptions): boolean {
+    return this.#repayment.isAwaited && plain.some(hasLoan);
+  }
+
+  #stallForRepayment(plain: Subscriptions, { publisher }: Source): void {
+    publisher?.stall?.({ isAwaited: () => this.#awaitsRepayment(plain) });
+  }
 
   /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */
   #savesMemory(bytes: number, readers: number): boolean {
@@ -287,6 +300,10 @@ function isSame(some: Subscriptions, others: Subscriptions): boolean {
 /** The subscription as its client has made it, in its own account. */
 function ownOf(subscription: Subscription): Subscription {
   return subscription.imported?.original ?? subscription;
+}
+
+function hasLoan({ subscriber }: Subscription): boolean {
+  return subscriber.runReader?.hasLoan === true;
 }
 
 function readerOf({ subscriber }: Subscription): RunReader {

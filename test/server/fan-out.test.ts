@@ -367,7 +367,7 @@ test('a reader that falls behind a publisher of its own node stalls that in time
   await assertAllReleased(node);
 });
 
-test('while the share is used up, a link waits for readers that quickly take their pages, but not for others', async () => {
+test('while the share is low, a link waits for readers that quickly take their pages, but not for others', async () => {
   const node = startNode(256 * MIB);
   const { output } = node.budget.shares;
   const readers = await crowd(node, 50);
@@ -389,6 +389,52 @@ test('while the share is used up, a link waits for readers that quickly take the
   node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
   assert.ok(readers.every(({ connection }) => connection.closed));
   output.release(output.fullBytes);
+  await assertAllReleased(node);
+});
+
+/** Returns 100 readers of `wide` and `other` that are 3 MiB behind, and take a write only when they are told to. */
+async function crowdBehindBurst(node: Node): Promise<Peer[]> {
+  const readers = await crowd(node, 100);
+  for (const reader of readers) reader.send('SUB other 2\r\n');
+  await nextTurn();
+  for (const reader of readers) reader.hold(true);
+  await flood(node, 3000);
+  return readers;
+}
+
+const publication = (subject: string): string => `PUB ${subject} 1024\r\n${PAYLOAD.toString()}\r\n`;
+const ALTERNATING = (publication('other') + publication('wide')).repeat(1500);
+
+test('a client whose broadcasts follow a burst waits for its readers, and leaves the others their memory', async () => {
+  const node = startNode(256 * MIB);
+  const readers = await crowdBehindBurst(node);
+  const [neighbours, neighbour] = [await crowd(node, 5, 'near'), new Peer(node, '')];
+  const publisher = new Peer(node, '');
+  await nextTurn();
+  publisher.send(ALTERNATING);
+  for (let step = 0; step < 100; step++) {
+    if (step % 20 === 0) for (const reader of readers) reader.takeWrite();
+    if (step === 20) neighbour.send(publication('near').repeat(100));
+    if (step === 30) assert.ok(neighbours.every(({ bytes }) => bytes > 100 * KIB));
+    await pass(node, 5);
+    assert.ok(!node.budget.shares.output.isUsedUp);
+  }
+  for (const reader of readers) reader.hold(false);
+  while (readers.some(({ bytes, connection }) => !connection.closed && bytes < 6000 * KIB)) await pass(node, 5);
+  assert.ok(readers.every(({ connection }) => !connection.closed));
+  await assertAllReleased(node);
+});
+
+test('such a client does not wait for a crowd that has stopped reading', async () => {
+  const node = startNode(256 * MIB);
+  const readers = await crowdBehindBurst(node);
+  const publisher = new Peer(node, '');
+  await nextTurn();
+  publisher.chunks = [];
+  publisher.send(`${ALTERNATING}PING\r\n`);
+  for (let ms = 0; ms < REPAYMENT_MS + 2 * SHORT_WRITE_DEADLINE_MS; ms += 5) await pass(node, 5);
+  assert.ok(readers.every(({ connection }) => connection.closed));
+  assert.match(Buffer.concat(publisher.chunks).toString(), /PONG/);
   await assertAllReleased(node);
 });
 
