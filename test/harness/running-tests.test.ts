@@ -38,6 +38,15 @@ test('a file that ran out of time after its last test is reported as such', () =
   assert.deepEqual(timedOut([['only', 0]], [['only', 0]]), ['a.test.ts timed out with no test under way']);
 });
 
+test('a file whose process a signal has ended is reported with that signal', () => {
+  const events = new EventEmitter();
+  const running = new RunningTests(events as unknown as TestsStream);
+  events.emit('test:dequeue', { file: FILE, name: 'open', nesting: 0 });
+  const error = Object.assign(new Error('test failed'), { failureType: 'testCodeFailure', signal: 'SIGSEGV' });
+  events.emit('test:fail', { file: FILE, name: FILE, nesting: 0, details: { error } });
+  assert.deepEqual(running.unfinished('/tests'), ['a.test.ts was ended by SIGSEGV in "open"']);
+});
+
 test('a test file that ended or failed without a timeout is not reported as unfinished', () => {
   const events = new EventEmitter();
   const running = new RunningTests(events as unknown as TestsStream);

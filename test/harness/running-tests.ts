@@ -1,6 +1,6 @@
 /**
  * Tracks which tests have started and ended, to report each file as it ends, the slowest files, and what a file was doing
- * when it timed out.
+ * when it timed out or a signal ended it.
  */
 import { relative } from 'node:path';
 import type { TestsStream } from 'node:test';
@@ -29,7 +29,8 @@ export function durationLine(root: string, file: string, durationMs: number): st
 export class RunningTests {
   /** For each file, the suites and tests that have started, outer ones first. */
   readonly #begun = new Map<string, TestEvent[]>();
-  readonly #timedOut = new Set<string>();
+  /** The files that did not reach their end, with the cause. */
+  readonly #cutShort = new Map<string, string>();
   readonly #durationsMs = new Map<string, number>();
 
   /** `onFileEnd` is called at once, whereas the runner reports tests only when all files before theirs have ended. */
@@ -45,17 +46,19 @@ export class RunningTests {
       onFileEnd?.({ file: event.file, durationMs, passed, ordinal: this.#durationsMs.size });
     });
     events.on('test:fail', ({ file, name, details }) => {
-      const { failureType } = details.error as Error & { readonly failureType?: string };
-      if (file === name && failureType === 'testTimeoutFailure') this.#timedOut.add(file);
+      if (file !== name) return;
+      const { failureType, signal } = details.error as Error & { failureType?: string; signal?: string | null };
+      if (failureType === 'testTimeoutFailure') this.#cutShort.set(file, 'timed out');
+      else if (typeof signal === 'string') this.#cutShort.set(file, `was ended by ${signal}`);
     });
   }
 
-  /** Returns a line for each file that timed out, with the test that was running. */
+  /** Returns a line for each file that was cut short, with the test that was running. */
   unfinished(root: string): string[] {
-    return [...this.#timedOut].map((file) => {
+    return [...this.#cutShort].map(([file, cause]) => {
       const names = (this.#begun.get(file) ?? []).map(({ name }) => `"${name}"`);
       const where = names.length === 0 ? 'with no test under way' : `in ${names.join(' > ')}`;
-      return `${relative(root, file)} timed out ${where}`;
+      return `${relative(root, file)} ${cause} ${where}`;
     });
   }
 
