@@ -382,9 +382,9 @@ test('while the share is low, a link waits for readers that quickly take their p
   // Each takes a lump, as a full socket does, and then nothing for a while.
   for (const reader of readers) reader.takeWrite();
   assert.equal(await maySend(), false);
-  node.runtime.advance(REPAYMENT_MS / 5);
+  node.runtime.advance(200);
   assert.equal(await maySend(), false);
-  node.runtime.advance(REPAYMENT_MS / 2);
+  node.runtime.advance(500);
   assert.equal(await maySend(), true);
   node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
   assert.ok(readers.every(({ connection }) => connection.closed));
