@@ -261,6 +261,7 @@ export interface StreamInfo {
       readonly name: string;
       readonly subjects?: readonly string[];
       readonly no_ack?: boolean;
+      readonly max_msg_size?: number;
     };
   readonly state: StreamContent & { readonly last_seq: number; readonly last_ts: string };
 }

@@ -17,3 +17,19 @@ scenario('a new value reaches the stream to which its bucket republishes', { nod
   await world.sleep(1000);
   assert.equal((await streamInfo(operator.admin, 'COPY'))?.state.messages, 4);
 });
+
+scenario(
+  "the console's own headers don't keep a value out of a bucket with a small limit",
+  { nodes: 1 },
+  async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'KV_b', { subjects: ['$KV.b.>'], max_msg_size: 8 });
+    await operator.admin.request('$KV.b.key', 'first');
+    const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
+    const value = { account: 'APP', data: btoa('12345678'), id: 'once' };
+    const put = (more?: object) => press(world, user, 'putKey', { ...value, bucket: 'b', key: 'key', ...more });
+    assert.deepEqual([await put({ revision: 1 }), await put({ revision: 1 }), await put()], [200, 409, 200]);
+    assert.equal(await press(world, user, 'publish', { ...value, stream: 'KV_b', subject: '$KV.b.other' }), 200);
+    assert.equal((await streamInfo(operator.admin, 'KV_b'))?.state.messages, 4);
+  },
+);

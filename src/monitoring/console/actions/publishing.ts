@@ -13,11 +13,16 @@ import { StoredMessages } from './stored-messages.ts';
 const KEY_HAS_CHANGED = [wrongLastSequence(0).errCode, WRONG_LAST_SEQUENCE.errCode];
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 
+/** The message as the user has entered it, with the lines of its headers. */
+type Draft = Required<SessionRequest> & { readonly lines: readonly string[] };
+
 /** Publishes `data` (base64) with `headers` (lines of `Name: value`) on a subject of the named stream. */
 export async function publish(session: UserSession, input: ActionInput): Promise<Answers['publish']> {
   const stream = name(input, 'stream');
-  const message = messageOf(text(input, 'subject'), input);
-  const { config, state } = await streamWithSubject(session, { stream, subject: message.subject });
+  const plain = messageOf(text(input, 'subject'), input);
+  const id = idHeaders(input);
+  const { config, state } = await streamWithSubject(session, { stream, subject: plain.subject });
+  const message = withHeaders(plain, id, config) ?? plain;
   if (config.no_ack === true) {
     session.publish(message);
     return {};
@@ -37,19 +42,21 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   const [stream, subject] = [streamOfBucket(bucket), subjectOfKey({ bucket, key })];
   const expected = text(input, 'consent') || String(sequence(input, 'revision') || '');
   if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
-  const plain = messageOf(subject, input);
+  const [plain, id] = [messageOf(subject, input), idHeaders(input)];
   const { config } = await streamWithSubject(session, { stream, subject });
-  if (expected === '') return session.store(plain);
+  const unconditional = withHeaders(plain, id, config) ?? plain;
+  if (expected === '') return session.store(unconditional);
+  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], config);
   const lastSeq = async (): Promise<number> =>
     (await new StoredMessages(session, stream).get({ last_by_subj: subject }))?.seq ?? 0;
   // A republished value keeps its headers, and a stream that captures it would refuse it for the condition.
-  if (config['republish'] !== undefined) {
+  if (config['republish'] !== undefined || conditional === undefined) {
     const seq = await lastSeq();
     if (seq !== Number(expected)) throw keyChanged(key, seq);
-    return session.store(plain);
+    return session.store(unconditional);
   }
   try {
-    return await session.store(messageOf(subject, input, [`Nats-Expected-Last-Subject-Sequence: ${expected}`]));
+    return await session.store(conditional);
   } catch (error) {
     if (!(error instanceof ConsoleError && KEY_HAS_CHANGED.includes(error.apiCode ?? 0))) throw error;
     throw keyChanged(key, await lastSeq());
@@ -67,21 +74,32 @@ function hasUsersId(input: ActionInput): boolean {
 }
 
 /** The `id` comes from the page, which uses it again when the user repeats a message whose answer was lost. */
-function messageOf(subject: string, input: ActionInput, ownHeaders: readonly string[] = []): SessionRequest {
+function idHeaders(input: ActionInput): string[] {
+  const id = text(input, 'id');
+  if (!/^[\w-]*$/.test(id)) throw new ConsoleError(400, '"id" may have only letters, digits, - and _');
+  return id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
+}
+
+/** Adds the console's own headers. Undefined: the message would then be too large for the stream. */
+function withHeaders(plain: Draft, own: readonly string[], config: StreamInfo['config']): SessionRequest | undefined {
+  const { max_msg_size: maxBytes = -1 } = config;
+  const headers = headerBlock([...plain.lines, ...own]);
+  const fits = maxBytes < 0 || headers.length + plain.payload.length <= maxBytes;
+  return fits ? { subject: plain.subject, headers, payload: plain.payload } : undefined;
+}
+
+function messageOf(subject: string, input: ActionInput): Draft {
   if (!isLiteralSubject(subject)) throw new ConsoleError(400, `"${subject}" is not a subject without wildcards`);
   const lines = text(input, 'headers')
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
   const malformed = lines.find((line) => !HEADER_LINE.test(line));
   if (malformed !== undefined) throw new ConsoleError(400, `The header "${malformed}" must have the form Name: value`);
-  const id = text(input, 'id');
-  if (!/^[\w-]*$/.test(id)) throw new ConsoleError(400, '"id" may have only letters, digits, - and _');
-  const idHeaders = id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
-  const headers = headerBlock([...lines.map(byteString), ...ownHeaders, ...idHeaders]);
   const data = text(input, 'data');
   const payload = Buffer.from(data, 'base64');
   if (payload.toString('base64') !== data) throw new ConsoleError(400, '"data" must be base64');
-  return { subject, headers, payload };
+  const byteLines = lines.map(byteString);
+  return { subject, headers: headerBlock(byteLines), payload, lines: byteLines };
 }
 
 /** Returns the stream. Refuses a subject that leads elsewhere, because the user acts on the page of this stream. */
