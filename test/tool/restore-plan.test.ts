@@ -39,6 +39,20 @@ test('all streams of a unit make way before any is restored, origins first, in w
   assert.deepEqual(plan([c, member('X'), b, a]), [unit, 'restore X']);
 });
 
+test('a copy that was restored before is no success if it has newer messages, and its origin is restored again', () => {
+  const beside = (origin: Member['occupant'], lastSeq: number): Member[] => [
+    member('A', { occupant: origin }),
+    member('B', { origins: ['A'], occupant: kept(lastSeq) }),
+  ];
+  const kept = (lastSeq: number): Member['occupant'] => {
+    return { kind: 'restored', info: info({}, lastSeq), ancestors: [], isWhole: true };
+  };
+  const options = { keepsRestored: true };
+  assert.deepEqual(plan(beside({ kind: 'none' }, 120), options), ['restore A', 'B needs merge']);
+  assert.deepEqual(plan(beside({ kind: 'none' }, 100), options), ['restore A', 'keep B']);
+  assert.deepEqual(plan(beside(kept(120), 120), options), ['keep A', 'keep B']);
+});
+
 test('a queue makes way before its source', () => {
   const members = [
     member('A', { occupant: recreated(info({ retention: 'interest' }, 0)) }),

@@ -207,6 +207,10 @@ function obstaclesOf(member: Member, all: readonly Member[], options: PlanOption
   const { name, occupant, obstacle, isStale } = member;
   if (obstacle !== undefined) return [obstacle];
   if (isTaken(member, options)) return [{ reason: nameInUse(member), remedy: 'other name' }];
+  if (!options.merge && !member.isBegun && isAheadOfOrigin(member, all))
+    return [
+      { reason: `${name} was restored before, and has newer messages than its origin's backup`, remedy: 'merge' },
+    ];
   const found: Obstacle[] = [];
   if ((occupant.kind === 'recreated' || occupant.kind === 'written') && !member.isBegun)
     found.push(...member.followers.flatMap((follower) => harmOfMerge(member, occupant.info, follower, options) ?? []));
@@ -234,6 +238,13 @@ function isTaken(
   return isInTheWay && !(dryRun && isClosed(config));
 }
 
+/** A mirror stops, and a source repeats messages, if it has copied more than its origin is about to get back. */
+function isAheadOfOrigin(copy: Member, all: readonly Member[]): boolean {
+  const { occupant, part } = copy;
+  if (occupant.kind !== 'restored' || occupant.info.state.last_seq === part?.state.last_seq) return false;
+  return all.some((other) => copies(copy, other) && !['restored', 'original'].includes(other.occupant.kind));
+}
+
 function nameInUse({ name, occupant, config }: Member): AdvisedError {
   const refusal = (reason: string, advice: string): AdvisedError =>
     new AdvisedError(new ApiRefusal(`stream name already in use: ${name} ${reason}`, NAME_IN_USE), advice);
@@ -241,7 +252,9 @@ function nameInUse({ name, occupant, config }: Member): AdvisedError {
   if (occupant.kind !== 'restored') return refusal('is taken by another stream', MAKING_WAY);
   if (occupant.info.config.mirror !== undefined && config.mirror === undefined)
     return refusal('is taken by a mirror', MAKING_WAY);
-  const difference = occupant.isWhole ? '' : ', but from another run, or messages have been removed since';
+  const difference = occupant.isWhole
+    ? ''
+    : ', but from another run, or messages, subjects or consumers have been removed since';
   return refusal(`was restored before${difference}`, 'To accept it as it is, add --merge.');
 }
 

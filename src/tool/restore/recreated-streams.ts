@@ -41,7 +41,7 @@ export type Occupant =
   | { readonly kind: 'recreated'; readonly info: StreamInfo; readonly holdings: readonly string[] }
   /** A recreated stream with messages, which needs `--merge`. */
   | { readonly kind: 'written'; readonly info: StreamInfo }
-  /** It has the backup's history already. `isWhole`: it was restored from this very run, and has all its messages. */
+  /** It has the backup's history already. `isWhole`: it has all messages and subjects of this run, and as many consumers. */
   | {
       readonly kind: 'restored';
       readonly info: StreamInfo;
@@ -87,7 +87,12 @@ async function classify(
   if (!api.isOurs) return { kind: 'other' };
   const all = await ancestorsOf(api, info);
   if (wasRestored(info, all, backup))
-    return { kind: 'restored', info, ancestors: all, isWhole: hasAllOf(backup, info, all) };
+    return {
+      kind: 'restored',
+      info,
+      ancestors: all,
+      isWhole: hasAllOf(backup, info, all) && hasSubjectsOf(wanted, info.config),
+    };
   const holdings = all.map(([identity]) => identity).filter((identity) => identity.startsWith(HOLDING_PREFIX));
   const ancestors = all.filter(([identity]) => !holdings.includes(identity));
   if (!isRecreated(info, ancestors, backup)) return { kind: 'other' };
@@ -199,14 +204,20 @@ export function wasRestored({ state, created }: StreamInfo, ancestors: readonly 
 
 /**
  * A sequence that is gone never returns, so a stream that lacks no more sequences than its backup has lost none. But the
- * ancestor alone doesn't prove a restore: a mirror names its origin too, and two runs can end at the same sequence.
+ * ancestor alone doesn't prove a restore: a mirror names its origin too, and two runs can end at the same sequence,
+ * but differ in their consumers.
  */
 function hasAllOf(backup: Backup, { config, state }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
   const { config: savedConfig, state: saved } = backup.parts.at(-1)!;
   if (config.mirror !== undefined && savedConfig.mirror === undefined) return false;
   if (saved.messages > 0 && state.first_seq !== saved.first_seq) return false;
+  if (state.consumer_count < saved.consumer_count) return false;
   const isSameRun = ancestors.some(([identity, seq]) => identity === identityOf(backup) && seq === saved.last_seq);
   return isSameRun && state.last_seq - state.messages === saved.last_seq - saved.messages;
+}
+
+function hasSubjectsOf(wanted: StreamDocument, { subjects = [] }: StreamDocument): boolean {
+  return new Set(wanted.subjects).isSubsetOf(new Set(subjects));
 }
 
 /** The identities that the stream had before a restore or rescue, oldest first, and then its present one. */

@@ -145,6 +145,23 @@ for (const [kind, copy] of [
   );
 }
 
+scenario('a repeated restore is no success for a stream that lacks a consumer or subject', SERVER, async (stage) => {
+  const tenants = new Tenants(stage);
+  await tenants.open();
+  const consumer = { stream_name: 'S', config: { durable_name: 'C', ack_policy: 'explicit' } };
+  assert.ok(await api(tenants.app, 'CONSUMER.CREATE.S.C', consumer));
+  await tenants.run('server backup DIR', BOTH);
+  await tenants.lose();
+  await tenants.run('server restore DIR', BOTH);
+  assert.ok(await api(tenants.app, 'CONSUMER.DELETE.S.C'));
+  assert.match(await tenants.run('server restore DIR', BOTH, 1), /S was restored before, but/);
+  assert.ok(await api(tenants.app, 'CONSUMER.CREATE.S.C', consumer));
+  await tenants.run('server restore DIR', BOTH);
+  const { config } = (await api<{ config: object }>(tenants.app, 'STREAM.INFO.S'))!;
+  assert.ok(await api(tenants.app, 'STREAM.UPDATE.S', { ...config, subjects: ['elsewhere'] }));
+  assert.match(await tenants.run('server restore DIR', BOTH, 1), /S was restored before, but/);
+});
+
 scenario('a stream that was restored from a later run does not pass for an earlier one', SERVER, async (stage) => {
   const tenants = new Tenants(stage);
   await tenants.open();
