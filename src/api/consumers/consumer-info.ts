@@ -5,7 +5,7 @@ import { headerValue } from '../../base/headers/header-block.ts';
 import { parseWholeNumber } from '../../base/text/whole-number.ts';
 import { msToNanos } from '../../base/time/go-duration.ts';
 import { NS_PER_US } from '../../base/time/units.ts';
-import { failure, isEmptyBody, requireDisk, success } from '../call.ts';
+import { failure, isEmptyBody, success } from '../call.ts';
 import type { Call, Endpoint, StreamCall } from '../call.ts';
 import { describeConsumer } from './consumer-answers.ts';
 
@@ -23,8 +23,8 @@ export const CONSUMER_INFO: Endpoint = {
     if (info === undefined) return failure(CONSUMER_NOT_FOUND);
     const answer: { readonly millrace?: object } = describeConsumer(call, info);
     const wanted = parseWholeNumber(headerValue(call.request.headers, OPEN_JOBS_HEADER) ?? '');
-    if (!(wanted > 0) || info.numAckPending === 0) return success(answer);
-    requireDisk(call);
+    // Open jobs need the index, and the rest of the answer shouldn't wait for a disk that has paused.
+    if (!(wanted > 0) || info.numAckPending === 0 || call.stream.awaitsDisk) return success(answer);
     const jobs = await call.stream.query(() => openJobs(call, Math.min(wanted, MAX_OPEN_JOBS)));
     return success({ ...answer, millrace: { ...answer.millrace, open_jobs: jobs } });
   },

@@ -64,7 +64,8 @@ export const JOBS = command({
   examples: ['consumer jobs ORDERS worker'],
   run: async ({ stream, consumer, count: limit }, context) => {
     const { info, jobs } = await infoWithJobs(context, `${stream}.${consumer}`, limit);
-    if (jobs === undefined && info.num_ack_pending > 0) throw new ToolError('this server can not list open jobs');
+    if (jobs === undefined && info.num_ack_pending > 0)
+      throw new ToolError('this server can not list open jobs, or its disk has paused');
     await context.output.document(jobs ?? [], () => jobsText(info, jobs ?? [], context.output));
   },
 });

@@ -180,6 +180,8 @@ scenario(
     client.publish('S.new', 'late');
     await world.sleep(KNOWN_MS);
     assert.equal(await get(client, { seq: last }), 'new');
+    const info = await client.request('$JS.API.CONSUMER.INFO.S.SOME', '', { headers: { 'Millrace-Open-Jobs': 5 } });
+    assert.equal(outcomeOf(info).kind, 'done');
     for (const { reply } of jobs) client.publish(reply, '');
     await Promise.all([
       ...['S.ALL', 'S.SOME'].map((consumer) => fetch(world, client, { consumer, batch: 100, expiresMs: 1000 })),
