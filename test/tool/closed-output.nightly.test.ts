@@ -44,6 +44,8 @@ test('a message that could not be printed is not acknowledged', async () => {
     ['a', 'consumer next JOBS a --count 5', 1],
     ['b', 'consumer sub JOBS b', 0],
     ['c', 'sub --stream JOBS --durable c --until-end', 1],
+    ['d', 'consumer next JOBS d --count 5 --no-ack', 0],
+    ['e', 'consumer sub JOBS e --count 5 --no-ack', 0],
   ] as const) {
     await output(`consumer add JOBS ${name}`);
     assert.equal(await unread(line), code, line);

@@ -63,6 +63,10 @@ async function outcomeOf(input: ReceivingInput, api: ApiClient): Promise<Outcome
   return config.ack_policy === 'none' ? 'none' : 'ack';
 }
 
+function onlyPrints({ ack, nak, term }: ReceivingInput): boolean {
+  return ack === false && !nak && !term;
+}
+
 export const NEXT = command({
   summary: 'Pull and acknowledge the next messages',
   parameters: {
@@ -77,8 +81,8 @@ export const NEXT = command({
   ],
   run: async (input, context) => {
     const print = printerOf(input, context, input.count);
-    context.output.whenClosed = 'fail';
     const outcome = await outcomeOf(input, await context.api());
+    context.output.whenClosed = onlyPrints(input) ? 'end' : 'fail';
     const js = await context.jetstream();
     const consumer = await js.consumers.get(input.stream, input.consumer);
     const messages = await consumer.fetch({
@@ -105,10 +109,10 @@ export const SUB = command({
   examples: ['consumer sub ORDERS worker', 'consumer sub ORDERS worker --count 100 --raw'],
   run: async (input, context) => {
     const print = printerOf(input, context, input.count);
-    context.output.whenClosed = input.count === undefined ? 'end' : 'fail';
     const signal = context.untilInterrupted();
     const connection = await context.connect({ reconnects: true });
     const outcome = await outcomeOf(input, await context.api());
+    context.output.whenClosed = input.count === undefined || onlyPrints(input) ? 'end' : 'fail';
     const source = await sourceOf(await context.jetstream(connection), input, signal);
     context.note(`Receiving from ${input.consumer} of ${input.stream}`);
     let received = 0;
