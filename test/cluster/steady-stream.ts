@@ -39,6 +39,15 @@ export class SteadyStream {
     await this.#checkFloor();
   }
 
+  /**
+   * Call this between `progress` and a crash. The floor that a leader reports includes plain acks that it has not written yet, and may
+   * lose then. It writes them before it answers a call to unpin, even one that it refuses.
+   */
+  async recordAcks(): Promise<void> {
+    const { consumers } = await this.#load.manager();
+    await assert.rejects(consumers.unpin(this.#load.stream, CONSUMER, ''), /group not specified/);
+  }
+
   /** Stops publishing, and waits until the worker has acked everything. Returns the sequence of each acknowledged number. */
   async finish(): Promise<ReadonlyMap<number, number>> {
     const { ledger, stream } = this.#load;

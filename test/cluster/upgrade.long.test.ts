@@ -282,6 +282,7 @@ describe('a cluster of the last release', { skip }, () => {
             await client.progress(10);
             await replace(node, MILLRACE);
             if (node !== servers.nodes[1]) continue;
+            await client.recordAcks();
             await Promise.all(servers.nodes.map((each) => each.kill('SIGKILL')));
             await servers.start();
           }
@@ -316,6 +317,7 @@ describe('a cluster of the last release', { skip }, () => {
         for (const node of nodes) Object.assign(node, { binary: executable }).start();
         await Promise.all(nodes.map((node) => node.ready()));
         await client.progress(10);
+        await client.recordAcks();
         for (const name of singles) await publishUntilAcked(connection, name, rounds);
         rounds++;
       };
