@@ -382,6 +382,25 @@ scenario(
 );
 
 scenario(
+  'an idle node behind a thin link is given streams with one replica, and these work',
+  { ...THREE, ...THIRD_TIER },
+  async (stage) => {
+    await stage.addStream('S', { num_replicas: 3 });
+    const [, door, third] = (await membersOf(stage)) as [ServerNode, ServerNode, ServerNode];
+    thinLinks(stage, third, 8);
+    await stage.world.sleep(20_000);
+    const client = stage.client('app', { node: door });
+    const holders: ServerNode[] = [];
+    for (const name of ['A', 'B', 'C']) {
+      await createStream(stage, name, { num_replicas: 1 }, client);
+      assert.equal((await new PublishHistory(stage, name).publish(client, name)).state, 'acknowledged', name);
+      holders.push(...(await membersOf(stage, name)));
+    }
+    assert.ok(holders.includes(third));
+  },
+);
+
+scenario(
   'no leadership moves on a network that has been losing a few packets everywhere',
   { ...THREE, ...THIRD_TIER, patienceMs: 100_000 },
   async (stage) => {
