@@ -206,3 +206,21 @@ for (const [usedMiB, takesIds] of [
     },
   );
 }
+
+scenario(
+  'saved ids take no room from the storage limit of a restore',
+  { nodes: 1, jetstream: 'max_file_store: 64KB' },
+  async (stage) => {
+    const shop = new Shop(stage);
+    await shop.create({ S: { subjects: ['s'], max_msgs: 1, duplicate_window: 600e9 } });
+    const publish = async (number: number): Promise<number> => {
+      const headers = { 'Nats-Msg-Id': `${number}`.padStart(1000, '0') };
+      return (JSON.parse((await stage.operator.admin.request('s', '', { headers }))!.payload) as { seq: number }).seq;
+    };
+    for (let number = 1; number <= 100; number++) await publish(number);
+    await shop.run('stream backup S DIR');
+    await shop.lose('S');
+    await shop.run('stream restore DIR');
+    assert.equal(await publish(1), 1);
+  },
+);
