@@ -30,16 +30,45 @@ for (const nodes of [1, 3]) {
       await stage.eventually('the link is up', async () => (await far.request(`${apiOf('hub')}.INFO`))?.status === 0);
       for (const client of [operator.admin, far])
         stage.client('watcher', { node: client.node }).subscribe('>', () => undefined);
-      for (const deletion of ['CONSUMER.DELETE.S.C', 'STREAM.DELETE.S']) {
-        assert.ok(await addConsumer(operator.admin, 'S.C', {}));
-        assert.ok(await api(operator.admin, deletion));
-        await world.sleep(200);
-        assert.deepEqual(await pull(stage, far, apiOf('hub')), [503], deletion);
-        for (const client of near) assert.deepEqual(await pull(stage, client), [503], deletion);
-      }
+      assert.ok(await addConsumer(operator.admin, 'S.C', {}));
+      assert.ok(await api(operator.admin, 'CONSUMER.DELETE.S.C'));
+      await world.sleep(200);
+      assert.deepEqual(await pull(stage, far, apiOf('hub')), [503]);
+      for (const client of near) assert.deepEqual(await pull(stage, client), [503]);
     },
   );
 }
+
+scenario(
+  'an edge does not refuse a pull that another edge of its domain serves',
+  { nodes: 1, ...HUB },
+  async (stage) => {
+    const { world, operator } = stage;
+    const [owner, other] = (['west', 'east'] as const).map((name) =>
+      stage.client(name, { node: startEdge(world, name, '', world.nodes, 'edge'), stays: true }),
+    ) as [Client, Client];
+    for (const client of [owner, other]) {
+      await stage.eventually(
+        'the link is up',
+        async () => (await client.request(`${apiOf('hub')}.INFO`))?.status === 0,
+      );
+      await createStream(stage, 'S', { subjects: [client === owner ? 'S' : 'other'] }, client);
+    }
+    assert.ok(await addConsumer(owner, 'S.C', { ack_policy: 'none' }));
+    await owner.request('S', 'job');
+    assert.deepEqual(await pull(stage, operator.admin, apiOf('edge')), ['job']);
+  },
+);
+
+scenario('a pull for a missing stream is left to a subscriber that answers it', { nodes: 1 }, async (stage) => {
+  const proxy = stage.client('proxy');
+  await proxy.connected();
+  proxy.subscribe(`$JS.API.${NEXT}`, ({ reply }) => {
+    proxy.publish(reply, 'job');
+  });
+  await stage.world.sleep(100);
+  assert.deepEqual(await pull(stage, stage.operator.admin), ['job']);
+});
 
 const IMPORTS = {
   app: `exports: [{ service: "$JS.API.${NEXT}", response_type: stream }]`,
