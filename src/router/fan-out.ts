@@ -188,7 +188,7 @@ export class FanOut implements OpenRun {
 
   /** A publisher waits only for its own subscribers, and never for a message that has few of them. */
   #awaitsRepayment(plain: Subscriptions): boolean {
-    return this.#repayment.isAwaited && plain.some(hasLoan);
+    return this.#repayment.isAwaited && this.#share.isLow && plain.some(hasLoan);
   }
 
   #stallForRepayment(plain: Subscriptions, { publisher }: Source): void {

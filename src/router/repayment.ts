@@ -2,7 +2,7 @@
  * Decides whether senders wait for the readers of a burst (protocol/page-loan.ts).
  *
  * Output behind a burst's pages is freed only when those are written, so more of it would use up the share, and close
- * readers that take all they get. Once the share is low, its senders therefore wait for as long as they would have
+ * readers that take all they get. When memory runs short, its senders therefore wait for as long as they would have
  * waited for copies of the burst. Each byte that the readers take earns them time. That adds up, because full sockets
  * accept output in lumps, far apart.
  */
@@ -26,6 +26,7 @@ export class Repayment {
     this.#repaidBytes = output.repaidBytes;
   }
 
+  /** True while the loans exceed the share, and their readers have time left. */
   get isAwaited(): boolean {
     const { loanedBytes, repaidBytes, fullBytes } = this.#output;
     if (loanedBytes <= fullBytes) {
@@ -36,6 +37,6 @@ export class Repayment {
     const earnedMs = (repaidBytes - this.#repaidBytes) / REPAID_BYTES_PER_MS;
     this.#waitsUntilMs = Math.min(Math.max(this.#waitsUntilMs, nowMs) + earnedMs, nowMs + REPAYMENT_MS);
     this.#repaidBytes = repaidBytes;
-    return this.#output.isLow && nowMs < this.#waitsUntilMs;
+    return nowMs < this.#waitsUntilMs;
   }
 }

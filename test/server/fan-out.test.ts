@@ -367,7 +367,7 @@ test('a reader that falls behind a publisher of its own node stalls that in time
   await assertAllReleased(node);
 });
 
-test('while the share is low, a link waits for readers that quickly take their pages, but not for others', async () => {
+test('while the share is used up, a link waits for readers that quickly take their pages, but not for others', async () => {
   const node = startNode(256 * MIB);
   const { output } = node.budget.shares;
   const readers = await crowd(node, 50);
