@@ -224,3 +224,19 @@ scenario(
     assert.equal(await publish(1), 1);
   },
 );
+
+scenario(
+  'a restore is refused if its last batch exceeds the storage limit',
+  { nodes: 1, jetstream: 'max_file_store: 64KB' },
+  async (stage) => {
+    const shop = new Shop(stage);
+    await shop.create({ S: { subjects: ['s'] } });
+    for (let number = 0; number < 1000; number++) await stage.operator.admin.request('s', '');
+    await shop.run('stream backup S DIR');
+    await shop.lose('S');
+    await shop.create({ FULL: { subjects: ['full'] } });
+    await stage.operator.admin.request('full', 'x'.repeat(40_000));
+    await stage.world.sleep(2000);
+    assert.match(await shop.run('stream restore DIR', 1), /insufficient resources/);
+  },
+);
