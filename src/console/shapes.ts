@@ -262,6 +262,7 @@ export interface StreamInfo {
       readonly subjects?: readonly string[];
       readonly no_ack?: boolean;
       readonly max_msg_size?: number;
+      readonly max_bytes?: number;
     };
   readonly state: StreamContent & { readonly last_seq: number; readonly last_ts: string };
 }

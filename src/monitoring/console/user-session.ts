@@ -128,6 +128,10 @@ export class UserSession {
     return { seq, isDuplicate: duplicate };
   }
 
+  get maxPayloadBytes(): number {
+    return Math.min(this.#parts.maxPayloadBytes(), this.identity.maxPayload ?? Infinity);
+  }
+
   /** Publishes a message that gets no answer. @throws {ConsoleError} */
   publish(message: SessionRequest): void {
     if (!this.#send(message, '')) throw new ConsoleError(503, NO_ANSWER);
@@ -206,7 +210,7 @@ export class UserSession {
   }
 
   #checkSize({ headers, payload }: SessionRequest): void {
-    const limit = Math.min(this.#parts.maxPayloadBytes(), this.identity.maxPayload ?? Infinity);
+    const limit = this.maxPayloadBytes;
     if (payload.length + (headers?.length ?? 0) > limit) {
       throw new ConsoleError(413, `The message is larger than max_payload, which is ${limit} bytes`);
     }

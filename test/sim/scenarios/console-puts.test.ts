@@ -24,6 +24,7 @@ scenario(
   async (stage) => {
     const { world, operator } = stage;
     await createStream(stage, 'KV_b', { subjects: ['$KV.b.>'], max_msg_size: 8 });
+    await createStream(stage, 'TINY', { max_bytes: 60 });
     await operator.admin.request('$KV.b.key', 'first');
     const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
     const value = { account: 'APP', data: btoa('12345678'), id: 'once' };
@@ -31,5 +32,7 @@ scenario(
     assert.deepEqual([await put({ revision: 1 }), await put({ revision: 1 }), await put()], [200, 409, 200]);
     assert.equal(await press(world, user, 'publish', { ...value, stream: 'KV_b', subject: '$KV.b.other' }), 200);
     assert.equal((await streamInfo(operator.admin, 'KV_b'))?.state.messages, 4);
+    assert.equal(await press(world, user, 'publish', { ...value, stream: 'TINY', subject: 'TINY' }), 200);
+    assert.equal((await streamInfo(operator.admin, 'TINY'))?.state.messages, 1);
   },
 );

@@ -1,5 +1,6 @@
 /** The console's actions that publish a message to a stream, or set the value of a key. */
 import { WRONG_LAST_SEQUENCE, wrongLastSequence } from '../../../base/api/api-errors.ts';
+import { countedBytes } from '../../../base/api/message-size.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/matching/subjects.ts';
 import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
@@ -22,7 +23,7 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   const plain = messageOf(text(input, 'subject'), input);
   const id = idHeaders(input);
   const { config, state } = await streamWithSubject(session, { stream, subject: plain.subject });
-  const message = withHeaders(plain, id, config) ?? plain;
+  const message = withHeaders(plain, id, session, config) ?? plain;
   if (config.no_ack === true) {
     session.publish(message);
     return {};
@@ -44,9 +45,9 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
   const [plain, id] = [messageOf(subject, input), idHeaders(input)];
   const { config } = await streamWithSubject(session, { stream, subject });
-  const unconditional = withHeaders(plain, id, config) ?? plain;
+  const unconditional = withHeaders(plain, id, session, config) ?? plain;
   if (expected === '') return session.store(unconditional);
-  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], config);
+  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], session, config);
   const lastSeq = async (): Promise<number> =>
     (await new StoredMessages(session, stream).get({ last_by_subj: subject }))?.seq ?? 0;
   // A republished value keeps its headers, and a stream that captures it would refuse it for the condition.
@@ -80,12 +81,19 @@ function idHeaders(input: ActionInput): string[] {
   return id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
 }
 
-/** Adds the console's own headers. Undefined: the message would then be too large for the stream. */
-function withHeaders(plain: Draft, own: readonly string[], config: StreamInfo['config']): SessionRequest | undefined {
-  const { max_msg_size: maxBytes = -1 } = config;
-  const headers = headerBlock([...plain.lines, ...own]);
-  const fits = maxBytes < 0 || headers.length + plain.payload.length <= maxBytes;
-  return fits ? { subject: plain.subject, headers, payload: plain.payload } : undefined;
+/** Adds the console's own headers. Undefined: the message would then exceed a limit. */
+function withHeaders(
+  { subject, lines, payload }: Draft,
+  own: readonly string[],
+  session: UserSession,
+  config: StreamInfo['config'],
+): SessionRequest | undefined {
+  const headers = headerBlock([...lines, ...own]);
+  const exceeds = (limit = -1, bytes = headers.length + payload.length): boolean => limit > 0 && bytes > limit;
+  const storedBytes = countedBytes('file', Buffer.byteLength(subject), headers.length, payload.length);
+  const isTooLarge =
+    exceeds(session.maxPayloadBytes) || exceeds(config.max_msg_size) || exceeds(config.max_bytes, storedBytes);
+  return isTooLarge ? undefined : { subject, headers, payload };
 }
 
 function messageOf(subject: string, input: ActionInput): Draft {
