@@ -48,7 +48,7 @@ test('a copy that was restored before is no success if it has newer messages, an
     return { kind: 'restored', info: info({}, lastSeq), ancestors: [], isWhole: true };
   };
   const options = { keepsRestored: true };
-  assert.deepEqual(plan(beside({ kind: 'none' }, 120), options), ['restore A', 'B needs merge']);
+  assert.deepEqual(plan(beside({ kind: 'none' }, 120), options), ['restore A', 'B needs other name']);
   assert.deepEqual(plan(beside({ kind: 'none' }, 100), options), ['restore A', 'keep B']);
   assert.deepEqual(plan(beside(kept(120), 120), options), ['keep A', 'keep B']);
 });

@@ -73,6 +73,7 @@ export interface PlanOptions {
   readonly keepsRestored?: boolean;
 }
 
+const ACCEPTING = 'To accept it as it is, add --merge.';
 const ACTIONS = { none: 'restore', written: 'merge', restored: 'keep', original: 'verify', other: 'verify' } as const;
 
 export function planRestore<M extends Member>(all: readonly M[], options: PlanOptions): Unit<M>[] {
@@ -207,10 +208,10 @@ function obstaclesOf(member: Member, all: readonly Member[], options: PlanOption
   const { name, occupant, obstacle, isStale } = member;
   if (obstacle !== undefined) return [obstacle];
   if (isTaken(member, options)) return [{ reason: nameInUse(member), remedy: 'other name' }];
-  if (!options.merge && !member.isBegun && isAheadOfOrigin(member, all))
-    return [
-      { reason: `${name} was restored before, and has newer messages than its origin's backup`, remedy: 'merge' },
-    ];
+  if (!options.merge && !member.isBegun && isAheadOfOrigin(member, all)) {
+    const reason = inUse(name, "was restored before, and has newer messages than its origin's backup", ACCEPTING);
+    return [{ reason, remedy: 'other name' }];
+  }
   const found: Obstacle[] = [];
   if ((occupant.kind === 'recreated' || occupant.kind === 'written') && !member.isBegun)
     found.push(...member.followers.flatMap((follower) => harmOfMerge(member, occupant.info, follower, options) ?? []));
@@ -245,17 +246,22 @@ function isAheadOfOrigin(copy: Member, all: readonly Member[]): boolean {
   return all.some((other) => copies(copy, other) && !['restored', 'original'].includes(other.occupant.kind));
 }
 
+function inUse(name: string, reason: string, advice: string): AdvisedError {
+  return new AdvisedError(new ApiRefusal(`stream name already in use: ${name} ${reason}`, NAME_IN_USE), advice);
+}
+
 function nameInUse({ name, occupant, config }: Member): AdvisedError {
-  const refusal = (reason: string, advice: string): AdvisedError =>
-    new AdvisedError(new ApiRefusal(`stream name already in use: ${name} ${reason}`, NAME_IN_USE), advice);
+  const refusal = (reason: string, advice: string): AdvisedError => inUse(name, reason, advice);
   if (occupant.kind === 'original') return refusal('still exists', MAKING_WAY);
   if (occupant.kind !== 'restored') return refusal('is taken by another stream', MAKING_WAY);
   if (occupant.info.config.mirror !== undefined && config.mirror === undefined)
     return refusal('is taken by a mirror', MAKING_WAY);
+  if (occupant.info.mirror?.error !== undefined)
+    return refusal('was restored before, but has stopped copying', ACCEPTING);
   const difference = occupant.isWhole
     ? ''
     : ', but from another run, or messages, subjects or consumers have been removed since';
-  return refusal(`was restored before${difference}`, 'To accept it as it is, add --merge.');
+  return refusal(`was restored before${difference}`, ACCEPTING);
 }
 
 /** A merge gives the newer messages other sequences, so a follower finds a history that it doesn't know. */

@@ -207,7 +207,8 @@ export function wasRestored({ state, created }: StreamInfo, ancestors: readonly 
  * ancestor alone doesn't prove a restore: a mirror names its origin too, and two runs can end at the same sequence,
  * but differ in their consumers.
  */
-function hasAllOf(backup: Backup, { config, state }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
+function hasAllOf(backup: Backup, { config, state, mirror }: StreamInfo, ancestors: readonly Ancestor[]): boolean {
+  if (mirror?.error !== undefined) return false;
   const { config: savedConfig, state: saved } = backup.parts.at(-1)!;
   if (config.mirror !== undefined && savedConfig.mirror === undefined) return false;
   if (saved.messages > 0 && state.first_seq !== saved.first_seq) return false;
