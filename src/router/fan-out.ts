@@ -19,6 +19,7 @@ import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat, RANG
 import { Repayment } from './repayment.ts';
 import type { Source } from './source.ts';
 import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
+import type { Publisher } from './types.ts';
 
 /** For fewer readers, copies cost less than a run. */
 export const MIN_READERS = 4;
@@ -122,7 +123,8 @@ export class FanOut implements OpenRun {
       this.forget();
       this.#plain = plain;
     }
-    if (this.#awaitsRepayment(plain)) this.#stallForRepayment(plain, source);
+    const { publisher } = source;
+    if (publisher !== undefined && this.#repayment.countBroadcast(publisher)) this.#stallIfAwaited(publisher, plain);
     const bytes = Page.bytesFor(message, LONGEST_SID);
     const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
     if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
@@ -186,13 +188,13 @@ export class FanOut implements OpenRun {
     this.finish();
   };
 
-  /** A publisher waits only for its own subscribers, and never for a message that has few of them. */
-  #awaitsRepayment(plain: Subscriptions): boolean {
-    return this.#repayment.isAwaited && this.#share.isLow && plain.some(hasLoan);
+  #stallIfAwaited(publisher: Publisher, plain: Subscriptions): void {
+    if (this.#awaitsRepayment(plain)) publisher.stall?.({ isAwaited: this.#awaitsRepayment.bind(this, plain) });
   }
 
-  #stallForRepayment(plain: Subscriptions, { publisher }: Source): void {
-    publisher?.stall?.({ isAwaited: () => this.#awaitsRepayment(plain) });
+  /** A publisher waits only for its own subscribers. */
+  #awaitsRepayment(plain: Subscriptions): boolean {
+    return this.#repayment.isAwaited && this.#share.isLow && plain.some(hasLoan);
   }
 
   /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */

@@ -8,7 +8,8 @@
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { REPAYMENT_MS } from './time-limits.ts';
+import { BROADCAST_MS, LIGHT_SENDER_LEAD_MS, REPAYMENT_MS } from './time-limits.ts';
+import type { Publisher } from './types.ts';
 
 /** Readers that together take their pages this fast would keep up with single deliveries on a busy machine. */
 export const REPAID_BYTES_PER_MS = 160 * 1024;
@@ -19,11 +20,28 @@ export class Repayment {
   /** The share's `repaidBytes` that `#waitsUntilMs` includes. */
   #repaidBytes: number;
   #waitsUntilMs = -Infinity;
+  /** While the loans exceed the share: when each publisher's broadcasts would be done if it were stalled for each. */
+  #dueMs: WeakMap<Publisher, number> | undefined;
 
   constructor(output: MemoryShare, runtime: Runtime) {
     this.#output = output;
     this.#runtime = runtime;
     this.#repaidBytes = output.repaidBytes;
+  }
+
+  /**
+   * Counts a broadcast, and returns true if its publisher is far ahead of the pace that copies would set. A light one
+   * must not be paused, because its unread input would be lost if its connection ended meanwhile.
+   */
+  countBroadcast(publisher: Publisher): boolean {
+    if (this.#output.loanedBytes <= this.#output.fullBytes) {
+      this.#dueMs = undefined;
+      return false;
+    }
+    const nowMs = this.#runtime.monotonicMs();
+    const dueMs = Math.max((this.#dueMs ??= new WeakMap()).get(publisher) ?? nowMs, nowMs) + BROADCAST_MS;
+    this.#dueMs.set(publisher, dueMs);
+    return dueMs - nowMs > LIGHT_SENDER_LEAD_MS;
   }
 
   /** True while the loans exceed the share, and their readers have time left. */

@@ -405,16 +405,19 @@ async function crowdBehindBurst(node: Node): Promise<Peer[]> {
 const publication = (subject: string): string => `PUB ${subject} 1024\r\n${PAYLOAD.toString()}\r\n`;
 const ALTERNATING = (publication('other') + publication('wide')).repeat(1500);
 
-test('a client whose broadcasts follow a burst waits for its readers, and leaves the others their memory', async () => {
+test('a client whose broadcasts follow a burst waits for its readers, whereas light publishers continue', async () => {
   const node = startNode(256 * MIB);
   const readers = await crowdBehindBurst(node);
   const [neighbours, neighbour] = [await crowd(node, 5, 'near'), new Peer(node, '')];
-  const publisher = new Peer(node, '');
+  const [publisher, ticker] = [new Peer(node, ''), new Peer(node, '')];
   await nextTurn();
+  ticker.chunks = [];
   publisher.send(ALTERNATING);
   for (let step = 0; step < 100; step++) {
     if (step % 20 === 0) for (const reader of readers) reader.takeWrite();
     if (step === 20) neighbour.send(publication('near').repeat(100));
+    if (step % 20 === 10) ticker.send(`${publication('wide')}PING\r\n`);
+    if (step % 20 === 14) assert.match(Buffer.concat(ticker.chunks.splice(0)).toString(), /PONG/);
     if (step === 30) assert.ok(neighbours.every(({ bytes }) => bytes > 100 * KIB));
     await pass(node, 5);
     assert.ok(!node.budget.shares.output.isUsedUp);
