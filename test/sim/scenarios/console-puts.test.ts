@@ -36,3 +36,18 @@ scenario(
     assert.equal((await streamInfo(operator.admin, 'TINY'))?.state.messages, 1);
   },
 );
+
+scenario('the console can shorten a value in a full bucket', { nodes: 1 }, async (stage) => {
+  const { world, operator } = stage;
+  await createStream(stage, 'KV_b', {
+    subjects: ['$KV.b.>'],
+    max_bytes: 1000,
+    discard: 'new',
+    max_msgs_per_subject: 1,
+  });
+  await operator.admin.request('$KV.b.key', 'x'.repeat(40));
+  await operator.admin.request('$KV.b.rest', 'x'.repeat(840));
+  const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
+  const put = { account: 'APP', bucket: 'b', key: 'key', data: btoa('x'), id: 'once', revision: 1 };
+  assert.equal(await press(world, user, 'putKey', put), 200);
+});

@@ -22,8 +22,9 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   const stream = name(input, 'stream');
   const plain = messageOf(text(input, 'subject'), input);
   const id = idHeaders(input);
-  const { config, state } = await streamWithSubject(session, { stream, subject: plain.subject });
-  const message = withHeaders(plain, id, session, config) ?? plain;
+  const info = await streamWithSubject(session, { stream, subject: plain.subject });
+  const { config, state } = info;
+  const message = withHeaders(plain, id, session, info) ?? plain;
   if (config.no_ack === true) {
     session.publish(message);
     return {};
@@ -44,14 +45,14 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   const expected = text(input, 'consent') || String(sequence(input, 'revision') || '');
   if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
   const [plain, id] = [messageOf(subject, input), idHeaders(input)];
-  const { config } = await streamWithSubject(session, { stream, subject });
-  const unconditional = withHeaders(plain, id, session, config) ?? plain;
+  const info = await streamWithSubject(session, { stream, subject });
+  const unconditional = withHeaders(plain, id, session, info) ?? plain;
   if (expected === '') return session.store(unconditional);
-  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], session, config);
+  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], session, info);
   const lastSeq = async (): Promise<number> =>
     (await new StoredMessages(session, stream).get({ last_by_subj: subject }))?.seq ?? 0;
   // A republished value keeps its headers, and a stream that captures it would refuse it for the condition.
-  if (config['republish'] !== undefined || conditional === undefined) {
+  if (info.config['republish'] !== undefined || conditional === undefined) {
     const seq = await lastSeq();
     if (seq !== Number(expected)) throw keyChanged(key, seq);
     return session.store(unconditional);
@@ -86,11 +87,12 @@ function withHeaders(
   { subject, lines, payload }: Draft,
   own: readonly string[],
   session: UserSession,
-  config: StreamInfo['config'],
+  { config, state }: StreamInfo,
 ): SessionRequest | undefined {
   const headers = headerBlock([...lines, ...own]);
   const exceeds = (limit = -1, bytes = headers.length + payload.length): boolean => limit > 0 && bytes > limit;
-  const storedBytes = countedBytes('file', Buffer.byteLength(subject), headers.length, payload.length);
+  const keptBytes = config['discard'] === 'new' ? state.bytes : 0;
+  const storedBytes = keptBytes + countedBytes('file', Buffer.byteLength(subject), headers.length, payload.length);
   const isTooLarge =
     exceeds(session.maxPayloadBytes) || exceeds(config.max_msg_size) || exceeds(config.max_bytes, storedBytes);
   return isTooLarge ? undefined : { subject, headers, payload };
