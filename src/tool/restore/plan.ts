@@ -256,8 +256,8 @@ function nameInUse({ name, occupant, config }: Member): AdvisedError {
   if (occupant.kind !== 'restored') return refusal('is taken by another stream', MAKING_WAY);
   if (occupant.info.config.mirror !== undefined && config.mirror === undefined)
     return refusal('is taken by a mirror', MAKING_WAY);
-  if (occupant.info.mirror?.error !== undefined)
-    return refusal('was restored before, but has stopped copying', ACCEPTING);
+  const error = occupant.info.mirror?.error;
+  if (error !== undefined) return refusal(`was restored before, but isn't copying: ${error.description}`, ACCEPTING);
   const difference = occupant.isWhole
     ? ''
     : ', but from another run, or messages, subjects or consumers have been removed since';
