@@ -123,8 +123,7 @@ export class FanOut implements OpenRun {
       this.forget();
       this.#plain = plain;
     }
-    const { publisher } = source;
-    if (publisher !== undefined && this.#repayment.countBroadcast(publisher)) this.#stallIfAwaited(publisher, plain);
+    if (source.publisher !== undefined) this.#pace(source.publisher, plain);
     const bytes = Page.bytesFor(message, LONGEST_SID);
     const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
     if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
@@ -188,13 +187,17 @@ export class FanOut implements OpenRun {
     this.finish();
   };
 
-  #stallIfAwaited(publisher: Publisher, plain: Subscriptions): void {
-    if (this.#awaitsRepayment(plain)) publisher.stall?.({ isAwaited: this.#awaitsRepayment.bind(this, plain) });
+  #pace(publisher: Publisher, plain: Subscriptions): void {
+    const isHeavy = this.#repayment.countBroadcast(publisher);
+    if (this.#mustWait(plain, isHeavy)) publisher.stall?.({ isAwaited: this.#mustWait.bind(this, plain, isHeavy) });
   }
 
-  /** A publisher waits only for its own subscribers. */
-  #awaitsRepayment(plain: Subscriptions): boolean {
-    return this.#repayment.isAwaited && this.#share.isLow && plain.some(hasLoan);
+  /**
+   * A publisher waits only for its own subscribers. It loses its unread input if its connection ends meanwhile, so a
+   * light one waits only when they would otherwise be closed.
+   */
+  #mustWait(plain: Subscriptions, isHeavy: boolean): boolean {
+    return this.#repayment.isAwaited && (isHeavy ? this.#share.isLow : this.#share.isUsedUp) && plain.some(hasLoan);
   }
 
   /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */

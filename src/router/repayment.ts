@@ -29,10 +29,7 @@ export class Repayment {
     this.#repaidBytes = output.repaidBytes;
   }
 
-  /**
-   * Counts a broadcast, and returns true if its publisher is far ahead of the pace that copies would set. A light one
-   * must not be paused, because its unread input would be lost if its connection ended meanwhile.
-   */
+  /** Counts a broadcast, and returns true if its publisher is *heavy*: far ahead of the pace that copies would set. */
   countBroadcast(publisher: Publisher): boolean {
     if (this.#output.loanedBytes <= this.#output.fullBytes) {
       this.#dueMs = undefined;

@@ -428,7 +428,22 @@ test('a client whose broadcasts follow a burst waits for its readers, whereas li
   await assertAllReleased(node);
 });
 
-test('such a client does not wait for a crowd that has stopped reading', async () => {
+test('many light publishers wait too, before they overdraw the share together', async () => {
+  const node = startNode(256 * MIB);
+  const readers = await crowdBehindBurst(node);
+  const publishers = Array.from({ length: 200 }, () => new Peer(node, ''));
+  await nextTurn();
+  for (let step = 0; step < 100; step++) {
+    if (step % 50 === 0) for (const reader of readers) reader.takeWrite();
+    if (step % 5 === 0)
+      for (const [at, each] of publishers.entries()) each.send(publication(at % 2 === 0 ? 'other' : 'wide'));
+    await pass(node, 5);
+    assert.ok(readers.every(({ connection }) => !connection.closed));
+  }
+  await assertAllReleased(node);
+});
+
+test('a client does not wait for a crowd that has stopped reading', async () => {
   const node = startNode(256 * MIB);
   const readers = await crowdBehindBurst(node);
   const publisher = new Peer(node, '');
