@@ -117,6 +117,10 @@ export class PageRange {
     this.#next = first;
   }
 
+  isFor(sid: Buffer): boolean {
+    return sid === this.#sid;
+  }
+
   /** Adds the run if it follows this range directly. */
   extend({ page, start, end }: PageRun, sid: Buffer): boolean {
     if (page !== this.page || start !== this.#end || sid !== this.#sid) return false;

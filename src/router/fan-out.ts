@@ -15,7 +15,7 @@
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat, RANGE_BYTES } from '../protocol/index.ts';
+import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat } from '../protocol/index.ts';
 import { Repayment } from './repayment.ts';
 import type { Source } from './source.ts';
 import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
@@ -62,6 +62,8 @@ class Group implements Run {
   }
 }
 
+type Readers = Pick<Group, 'members' | 'format'>;
+
 /** The subscribers of a series of messages. */
 class Audience {
   /** Those that may take runs, by their import. */
@@ -90,6 +92,7 @@ export class FanOut implements OpenRun {
   readonly #share: MemoryShare;
   readonly #through: Through;
   readonly #repayment: Repayment;
+  readonly #readersOf = new WeakMap<Page, Readers>();
   /** The subscribers of the last message, and the number of messages that they have had in a row. */
   #plain: Subscriptions = [];
   #messagesInRow = 0;
@@ -125,7 +128,7 @@ export class FanOut implements OpenRun {
     }
     if (source.publisher !== undefined) this.#pace(source.publisher, plain);
     const bytes = Page.bytesFor(message, LONGEST_SID);
-    const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(bytes, plain.length);
+    const pays = ++this.#messagesInRow > SINGLE_MESSAGES || this.#savesMemory(plain);
     if (!pays || bytes > MAX_MESSAGE_BYTES || !isOrdinary(message, source)) return plain;
     if (!this.#isOpen || !this.#continues(message, source)) {
       this.end();
@@ -201,8 +204,8 @@ export class FanOut implements OpenRun {
   }
 
   /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */
-  #savesMemory(bytes: number, readers: number): boolean {
-    return this.#share.loanedBytes > this.#share.fullBytes && (bytes - RANGE_BYTES) * readers > FIRST_PAGE_BYTES;
+  #savesMemory(plain: Subscriptions): boolean {
+    return this.#share.loanedBytes > this.#share.fullBytes && plain.some(hasLoan);
   }
 
   #continues(message: Message, { publisher, isOwn, reach }: Source): boolean {
@@ -245,7 +248,7 @@ export class FanOut implements OpenRun {
     }
     const { isStoredCopy } = message;
     for (const [at, group] of groups.entries()) {
-      const page = pageFor(group, this.#groups[at], this.#seenBy(group.via, message), maxPageBytes);
+      const page = this.#pageFor(group, this.#groups[at], this.#seenBy(group.via, message), maxPageBytes);
       group.page = page;
       group.first = page.count;
       group.start = page.usedBytes;
@@ -264,6 +267,28 @@ export class FanOut implements OpenRun {
       this.#runtime.soon(this.#finishCallback);
     }
     return this.#isOpen;
+  }
+
+  /** Continues the last page of the same readers, if that has room. `before`: a group of the last run. */
+  #pageFor(group: Group, before: Group | undefined, message: Message, maxBytes: number): Page {
+    const { members, format } = group;
+    const sid = ownOf(members[0]!).sidBytes;
+    const bytes = Page.bytesFor(message, sid);
+    const last = isSameGroup(before, group) ? before!.page : this.#pendingPage(group);
+    if (last !== undefined && bytes <= last.freeBytes) return last;
+    const wantedBytes = last === undefined ? FIRST_PAGE_BYTES : last.bytes.length * 2;
+    const page = new Page(Math.max(bytes, Math.min(wantedBytes, maxBytes)), sid);
+    this.#readersOf.set(page, { members, format });
+    return page;
+  }
+
+  /** Messages for other subscribers have come in between, but some of these may still be waiting for their last page. */
+  #pendingPage(group: Group): Page | undefined {
+    for (const member of group.members) {
+      const page = readerOf(member).lastPage;
+      if (page !== undefined) return isSameGroup(this.#readersOf.get(page), group) ? page : undefined;
+    }
+    return undefined;
   }
 
   #seenBy(via: StreamImport | undefined, message: Message): Message {
@@ -285,14 +310,8 @@ function groupFor(groups: Group[], from: number, via: StreamImport | undefined, 
   return groups[groups.push(new Group(via, format)) - 1]!;
 }
 
-/** Continues the page of the run before, if that had the same readers and has room. */
-function pageFor({ members, format }: Group, before: Group | undefined, message: Message, maxBytes: number): Page {
-  const sid = ownOf(members[0]!).sidBytes;
-  const bytes = Page.bytesFor(message, sid);
-  const last = before?.format === format && isSame(before.members, members) ? before.page : undefined;
-  if (last !== undefined && bytes <= last.freeBytes) return last;
-  const wantedBytes = last === undefined ? FIRST_PAGE_BYTES : last.bytes.length * 2;
-  return new Page(Math.max(bytes, Math.min(wantedBytes, maxBytes)), sid);
+function isSameGroup(some: Readers | undefined, { members, format }: Readers): boolean {
+  return some?.format === format && isSame(some.members, members);
 }
 
 function isSame(some: Subscriptions, others: Subscriptions): boolean {

@@ -392,6 +392,30 @@ test('while the share is used up, a link waits for readers that quickly take the
   await assertAllReleased(node);
 });
 
+for (const size of [2, 100, 1024]) {
+  test(`messages of ${size} bytes behind a burst take no memory for each reader, whoever gets others in between`, async () => {
+    const node = startNode(256 * MIB);
+    const readers = await crowd(node, 100, 'wide', 3);
+    await crowd(node, 5, 'near');
+    for (const reader of readers) reader.hold(true);
+    readers[1]!.chunks = [];
+    await flood(node, 3000);
+    const { output } = node.budget.shares;
+    for (let turn = 0; turn < 50; turn++) await nextTurn();
+    const [beforeBytes, payload] = [output.heldBytes, PAYLOAD.subarray(0, size)];
+    for (let pair = 0; pair < 1000; pair++) {
+      for (const subject of ['near', 'wide']) node.frontEnd.router.publish('A', { subject, payload });
+      await nextTurn();
+    }
+    assert.ok(output.heldBytes - beforeBytes < 1000 * size + MIB / 2, `grew ${output.heldBytes - beforeBytes}`);
+    for (const reader of readers) reader.hold(false);
+    await drained(readers);
+    const sent = (bytes: Buffer): string => `MSG wide 2 ${bytes.length}\r\n${bytes.toString()}\r\n`;
+    assert.ok(Buffer.concat(readers[1]!.chunks).toString() === sent(PAYLOAD).repeat(3000) + sent(payload).repeat(1000));
+    await assertAllReleased(node);
+  });
+}
+
 /** Returns 100 readers of `wide` and `other` that are 3 MiB behind, and take a write only when they are told to. */
 async function crowdBehindBurst(node: Node): Promise<Peer[]> {
   const readers = await crowd(node, 100);
