@@ -86,6 +86,8 @@ export class Page {
 /** Messages that follow each other on a page: those from number `first` on, in its bytes `[start, end)`. */
 export interface PageRun {
   readonly page: Page;
+  /** The page that the same readers had last: `page` itself, or a full one. */
+  readonly previousPage?: Page | undefined;
   readonly first: number;
   readonly count: number;
   readonly start: number;
@@ -115,10 +117,6 @@ export class PageRange {
     this.#at = start;
     this.#end = end;
     this.#next = first;
-  }
-
-  isFor(sid: Buffer): boolean {
-    return sid === this.#sid;
   }
 
   /** Adds the run if it follows this range directly. */

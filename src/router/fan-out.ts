@@ -18,7 +18,7 @@ import type { Runtime } from '../base/runtime.ts';
 import { MAX_PAGE_BYTES, type Message, type OpenRun, Page, type PageFormat } from '../protocol/index.ts';
 import { Repayment } from './repayment.ts';
 import type { Source } from './source.ts';
-import type { Run, RunReader, StreamImport, Subscription } from './subscription.ts';
+import type { PageReaders, Run, RunReader, StreamImport, Subscription } from './subscription.ts';
 import type { Publisher } from './types.ts';
 
 /** For fewer readers, copies cost less than a run. */
@@ -46,6 +46,7 @@ class Group implements Run {
   readonly format: PageFormat;
   readonly members: Subscription[] = [];
   page!: Page;
+  previousPage: Page | undefined;
   first = 0;
   count = 0;
   start = 0;
@@ -61,8 +62,6 @@ class Group implements Run {
     this.format = format;
   }
 }
-
-type Readers = Pick<Group, 'members' | 'format'>;
 
 /** The subscribers of a series of messages. */
 class Audience {
@@ -92,7 +91,7 @@ export class FanOut implements OpenRun {
   readonly #share: MemoryShare;
   readonly #through: Through;
   readonly #repayment: Repayment;
-  readonly #readersOf = new WeakMap<Page, Readers>();
+  readonly #readersOf = new WeakMap<Page, PageReaders>();
   /** The subscribers of the last message, and the number of messages that they have had in a row. */
   #plain: Subscriptions = [];
   #messagesInRow = 0;
@@ -275,10 +274,13 @@ export class FanOut implements OpenRun {
     const sid = ownOf(members[0]!).sidBytes;
     const bytes = Page.bytesFor(message, sid);
     const last = isSameGroup(before, group) ? before!.page : this.#pendingPage(group);
-    if (last !== undefined && bytes <= last.freeBytes) return last;
+    group.previousPage = last;
+    if (last !== undefined && Page.bytesFor(message, last.sid) <= last.freeBytes) return last;
     const wantedBytes = last === undefined ? FIRST_PAGE_BYTES : last.bytes.length * 2;
     const page = new Page(Math.max(bytes, Math.min(wantedBytes, maxBytes)), sid);
-    this.#readersOf.set(page, { members, format });
+    const readers = { count: members.length, format };
+    this.#readersOf.set(page, readers);
+    for (const member of members) member.pageReaders = readers;
     return page;
   }
 
@@ -286,7 +288,10 @@ export class FanOut implements OpenRun {
   #pendingPage(group: Group): Page | undefined {
     for (const member of group.members) {
       const page = readerOf(member).lastPage;
-      if (page !== undefined) return isSameGroup(this.#readersOf.get(page), group) ? page : undefined;
+      if (page === undefined) continue;
+      const readers = this.#readersOf.get(page)!;
+      const isAlike = readers.format === group.format && readers.count === group.members.length;
+      return isAlike && group.members.every(({ pageReaders }) => pageReaders === readers) ? page : undefined;
     }
     return undefined;
   }
@@ -310,7 +315,7 @@ function groupFor(groups: Group[], from: number, via: StreamImport | undefined, 
   return groups[groups.push(new Group(via, format)) - 1]!;
 }
 
-function isSameGroup(some: Readers | undefined, { members, format }: Readers): boolean {
+function isSameGroup(some: Group | undefined, { members, format }: Group): boolean {
   return some?.format === format && isSame(some.members, members);
 }
 

@@ -416,6 +416,26 @@ for (const size of [2, 100, 1024]) {
   });
 }
 
+for (const size of [20, 200]) {
+  test(`one reader that is behind holds no page for each message of ${size} bytes whose receivers vary`, async () => {
+    const node = startNode(256 * MIB);
+    const [slow] = await crowd(node, 1);
+    const members = Array.from({ length: 6 }, () => new Peer(node, 'SUB wide 1\r\n', { echo: false }));
+    await nextTurn();
+    slow!.hold(true);
+    await flood(node, 3000);
+    await drained(members);
+    const { output } = node.budget.shares;
+    const beforeBytes = output.heldBytes;
+    for (let sent = 0; sent < 1000; sent++) {
+      members[sent % members.length]!.send(`PUB wide ${size}\r\n${'x'.repeat(size)}\r\n`);
+      await nextTurn();
+    }
+    assert.ok(output.heldBytes - beforeBytes < MIB / 2);
+    await assertAllReleased(node);
+  });
+}
+
 /** Returns 100 readers of `wide` and `other` that are 3 MiB behind, and take a write only when they are told to. */
 async function crowdBehindBurst(node: Node): Promise<Peer[]> {
   const readers = await crowd(node, 100);
