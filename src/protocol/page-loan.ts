@@ -31,6 +31,11 @@ export class PageLoan {
     return Math.min(MAX_LOAN_BYTES, this.#pool.share.fullBytes * LOAN_SHARE);
   }
 
+  /** True if further output would be charged as copies, and too few readers are behind to share its pages as well. */
+  get isOutgrownByFew(): boolean {
+    return this.bytes >= this.limitBytes && !this.#pool.share.isOverlent;
+  }
+
   add(bytes: number, weight: number, ranges: number): void {
     if (this.bytes === 0) this.#pool.borrowers++;
     this.#weight += weight;

@@ -204,7 +204,7 @@ export class FanOut implements OpenRun {
 
   /** Copies stay in memory until the pages before them are read. So behind a large burst, even a run of one can pay. */
   #savesMemory(plain: Subscriptions): boolean {
-    return this.#share.loanedBytes > this.#share.fullBytes && plain.some(hasLoan);
+    return this.#share.isOverlent && plain.some(hasLoan);
   }
 
   #continues(message: Message, { publisher, isOwn, reach }: Source): boolean {

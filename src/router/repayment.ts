@@ -31,7 +31,7 @@ export class Repayment {
 
   /** Counts a broadcast, and returns true if its publisher is *heavy*: far ahead of the pace that copies would set. */
   countBroadcast(publisher: Publisher): boolean {
-    if (this.#output.loanedBytes <= this.#output.fullBytes) {
+    if (!this.#output.isOverlent) {
       this.#dueMs = undefined;
       return false;
     }
@@ -43,8 +43,8 @@ export class Repayment {
 
   /** True while the loans exceed the share, and their readers have time left. */
   get isAwaited(): boolean {
-    const { loanedBytes, repaidBytes, fullBytes } = this.#output;
-    if (loanedBytes <= fullBytes) {
+    const { isOverlent, repaidBytes } = this.#output;
+    if (!isOverlent) {
       this.#repaidBytes = repaidBytes;
       return false;
     }

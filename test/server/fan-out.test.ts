@@ -436,6 +436,22 @@ for (const size of [20, 200]) {
   });
 }
 
+test('one reader that is beyond its loan takes no more memory than its backlog', async () => {
+  const node = startNode(256 * MIB);
+  const [slow, ...others] = await crowd(node, 6);
+  slow!.hold(true);
+  slow!.chunks = [];
+  for (let part = 0; part < 14; part++) {
+    await flood(node, 1000);
+    await drained(others);
+  }
+  assert.ok(node.budget.shares.output.heldBytes < 1.1 * 14_000 * MESSAGE_BYTES);
+  slow!.hold(false);
+  await drained([slow!]);
+  assert.ok(Buffer.concat(slow!.chunks).toString() === `MSG wide 1 1024\r\n${PAYLOAD.toString()}\r\n`.repeat(14_000));
+  await assertAllReleased(node);
+});
+
 /** Returns 100 readers of `wide` and `other` that are 3 MiB behind, and take a write only when they are told to. */
 async function crowdBehindBurst(node: Node): Promise<Peer[]> {
   const readers = await crowd(node, 100);
