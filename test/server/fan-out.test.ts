@@ -441,8 +441,8 @@ test('one reader that is beyond its loan takes no more memory than its backlog',
   const [slow, ...others] = await crowd(node, 6);
   slow!.hold(true);
   slow!.chunks = [];
-  for (let part = 0; part < 14; part++) {
-    await flood(node, 1000);
+  for (let part = 0; part < 400; part++) {
+    await flood(node, 35);
     await drained(others);
   }
   assert.ok(node.budget.shares.output.heldBytes < 1.1 * 14_000 * MESSAGE_BYTES);
