@@ -9,7 +9,6 @@
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { BROADCAST_MS, LIGHT_SENDER_LEAD_MS, REPAYMENT_MS } from './time-limits.ts';
-import type { Publisher } from './types.ts';
 
 /** Readers that together take their pages this fast would keep up with single deliveries on a busy machine. */
 export const REPAID_BYTES_PER_MS = 160 * 1024;
@@ -21,7 +20,7 @@ export class Repayment {
   #repaidBytes: number;
   #waitsUntilMs = -Infinity;
   /** While the loans exceed the share: when each publisher's broadcasts would be done if it were stalled for each. */
-  #dueMs: WeakMap<Publisher, number> | undefined;
+  #dueMs: WeakMap<object, number> | undefined;
 
   constructor(output: MemoryShare, runtime: Runtime) {
     this.#output = output;
@@ -30,7 +29,7 @@ export class Repayment {
   }
 
   /** Counts a broadcast, and returns true if its publisher is *heavy*: far ahead of the pace that copies would set. */
-  countBroadcast(publisher: Publisher): boolean {
+  countBroadcast(publisher: object): boolean {
     if (!this.#output.isOverlent) {
       this.#dueMs = undefined;
       return false;
