@@ -34,6 +34,7 @@ import type { Offer } from '../publish/captures.ts';
 import { PublishLine } from '../publish/publish-line.ts';
 import { PubAcks } from '../publish/pub-acks.ts';
 import type { ReleaseOutcome } from '../publish/releases.ts';
+import { Superseded } from '../sessions/claim.ts';
 import { API_CODE, asStoreError, StoreError } from '../store/store-error.ts';
 import { FULL_STORE_PAUSE_MS } from '../time-limits.ts';
 import { subscribingOf } from './deliveries.ts';
@@ -368,8 +369,8 @@ export class Intake {
 
   /** PUBREC has promised the message to the client, so a release waits as long as the store is full. */
   async #releaseAll(): Promise<void> {
-    const { heldAs, claimId: claim, turn } = this.#session;
-    const holder = heldAs === undefined ? undefined : { heldAs, claim, turn };
+    const { heldAs, claimId: claim, turn, confirmClaim } = this.#session;
+    const holder = heldAs === undefined ? undefined : { heldAs, claim, turn, confirmClaim };
     for (let atOnce = RELEASES_AT_ONCE; this.#releases.length > 0;) {
       const ids = this.#releases.slice(0, atOnce);
       const outcomes = await this.#account.releases.release(holder, ids, this.#device.author);
@@ -400,6 +401,7 @@ export class Intake {
    * either: the client would reuse its packet id, and the held message would replace the new one.
    */
   #closes(failure: StoreError): boolean {
+    if (failure instanceof Superseded) return true;
     return failure.isPassing || failure.isUnreadable('unavailable') || this.#device.output.version !== 5;
   }
 

@@ -4,7 +4,8 @@
  *
  * A connection that its client has given up may still have a write on its way. If the next connection stores the resent
  * message itself, that write could arrive after the release, and a repeated PUBREL would publish it again. So the next
- * connection also stores a fence for the packet id, which makes the messages of earlier connections void.
+ * connection also stores a fence for the packet id, which makes the messages of earlier connections void. A PUBREL can
+ * be as late, and must not release the next message with its packet id, so no connection touches those of a later one.
  *
  * A verdict says whether the users' streams have stored a message (publish/captures.ts). Only the first one can be
  * written, so two connections agree on it. It is removed after its message.
@@ -51,14 +52,14 @@ export interface Holder {
   readonly claim: string;
   /** The sequence of the session's record, which is higher for each later connection. */
   readonly turn: number;
+  /** Rejects if another connection has taken the session. */
+  readonly confirmClaim: () => Promise<unknown>;
 }
 
 export interface Holding extends Holder {
   readonly packetId: number;
   /** Begins with `claim`. */
   readonly messageId: string;
-  /** Rejects if another connection has taken the session. */
-  readonly confirmClaim: () => Promise<unknown>;
   readonly dup: boolean;
   /** True if only `allow_responses` has permitted the message. */
   readonly isAnswer: boolean;
@@ -113,13 +114,18 @@ export class HeldMessages {
     return { heldAs, seq: (await this.#streams.link.store(request)).seq, messageId };
   }
 
-  /** Removes a message that a fence has made void, and doesn't return it. @throws {StoreError} */
-  async find({ heldAs, claim }: Holder, packetId: number): Promise<HeldMessage | undefined> {
+  /**
+   * Removes a message that a fence has made void, and doesn't return it. @throws {StoreError}, also if the message is
+   * a later connection's
+   */
+  async find({ heldAs, claim, turn, confirmClaim }: Holder, packetId: number): Promise<HeldMessage | undefined> {
     const stored = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, packetId) });
     if (stored === undefined) return undefined;
     const held = heldOf(heldAs, stored);
     if (!isLiteralSubject(held.subject)) return undefined;
     if (held.messageId.startsWith(claim)) return held;
+    // A higher turn alone proves nothing: a message may have none, or be older than a restore of the sessions.
+    if (turnOf(stored) > turn) await confirmClaim();
     const fence = await this.#streams.get(HELD, { last_by_subj: subjectOf(heldAs, `fence${packetId}`) });
     if (fence === undefined || turnOf(stored) >= turnOf(fence)) return held;
     await this.remove(stored);

@@ -26,6 +26,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, held !== undefined)',
   ],
   [
+    "a late PUBREL releases the message of its device's next connection",
+    'mqtt/store/held-messages.ts',
+    'turnOf(stored) > turn',
+    'mutant(ID, $&, false)',
+  ],
+  [
     'a refusal between nodes arrives without its code',
     'cluster/wire/link-frames.ts',
     'code: known',
