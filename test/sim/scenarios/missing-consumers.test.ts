@@ -35,6 +35,10 @@ for (const nodes of [1, 3]) {
       await world.sleep(200);
       assert.deepEqual(await pull(stage, far, apiOf('hub')), [503]);
       for (const client of near) assert.deepEqual(await pull(stage, client), [503]);
+      // Another server may have a stream of that name, so nothing refuses a pull for a missing one.
+      assert.ok(await api(operator.admin, 'STREAM.DELETE.S'));
+      await world.sleep(200);
+      assert.deepEqual(await pull(stage, far, apiOf('hub')), []);
     },
   );
 }
