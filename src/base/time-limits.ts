@@ -16,6 +16,13 @@ export const CALL_DEADLINE_MS = CLIENT_TIMEOUT_MS - SECOND_MS / 2;
 export const ABANDONED_MS = 2 * CLIENT_TIMEOUT_MS;
 /** Default pause of the official clients between two attempts to connect. */
 export const RECONNECT_WAIT_MS = 2 * SECOND_MS;
+/** How long a publisher is paused when a receiver of its messages is about to be overrun. */
+export const STALL_MS = 5;
+/**
+ * While the share for output is used up, a client is closed if one write to it takes this long. Senders wait as long for
+ * the readers of pages to take more.
+ */
+export const SHORT_WRITE_DEADLINE_MS = 2 * SECOND_MS;
 
 // Nodes
 

@@ -8,7 +8,8 @@
  */
 import type { MemoryShare } from '../base/memory/memory-budget.ts';
 import type { Runtime } from '../base/runtime.ts';
-import { BROADCAST_MS, LIGHT_SENDER_LEAD_MS, REPAYMENT_MS } from './time-limits.ts';
+import { SHORT_WRITE_DEADLINE_MS, STALL_MS } from '../base/time-limits.ts';
+import { LIGHT_SENDER_LEAD_MS } from './time-limits.ts';
 
 /** Readers that together take their pages this fast would keep up with single deliveries on a busy machine. */
 export const REPAID_BYTES_PER_MS = 160 * 1024;
@@ -35,7 +36,7 @@ export class Repayment {
       return false;
     }
     const nowMs = this.#runtime.monotonicMs();
-    const dueMs = Math.max((this.#dueMs ??= new WeakMap()).get(publisher) ?? nowMs, nowMs) + BROADCAST_MS;
+    const dueMs = Math.max((this.#dueMs ??= new WeakMap()).get(publisher) ?? nowMs, nowMs) + STALL_MS;
     this.#dueMs.set(publisher, dueMs);
     return dueMs - nowMs > LIGHT_SENDER_LEAD_MS;
   }
@@ -49,7 +50,7 @@ export class Repayment {
     }
     const nowMs = this.#runtime.monotonicMs();
     const earnedMs = (repaidBytes - this.#repaidBytes) / REPAID_BYTES_PER_MS;
-    this.#waitsUntilMs = Math.min(Math.max(this.#waitsUntilMs, nowMs) + earnedMs, nowMs + REPAYMENT_MS);
+    this.#waitsUntilMs = Math.min(Math.max(this.#waitsUntilMs, nowMs) + earnedMs, nowMs + SHORT_WRITE_DEADLINE_MS);
     this.#repaidBytes = repaidBytes;
     return nowMs < this.#waitsUntilMs;
   }

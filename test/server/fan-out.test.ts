@@ -4,12 +4,12 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
-import { REPAYMENT_MS } from '../../src/router/time-limits.ts';
+import { SHORT_WRITE_DEADLINE_MS } from '../../src/base/time-limits.ts';
 import type { ConnectionLimits } from '../../src/server/connection-context.ts';
 import type { ClientConnection } from '../../src/server/connection.ts';
 import { type Authenticator, type Identity, openAuthenticator } from '../../src/server/rights/connection-auth.ts';
 import { UserPermissions } from '../../src/server/rights/permissions.ts';
-import { LINGER_MS, SHORT_WRITE_DEADLINE_MS } from '../../src/server/time-limits.ts';
+import { LINGER_MS } from '../../src/server/time-limits.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
 import { startServer, type TestServer, until } from './harness.ts';
@@ -377,7 +377,7 @@ test('while the share is used up, a link waits for readers that quickly take the
   const maySend = (): Promise<boolean> => nextTurn().then(() => meter.maySend());
   output.charge(output.fullBytes);
   await maySend();
-  node.runtime.advance(REPAYMENT_MS);
+  node.runtime.advance(SHORT_WRITE_DEADLINE_MS);
   assert.equal(await maySend(), true);
   // Each takes a lump, as a full socket does, and then nothing for a while.
   for (const reader of readers) reader.takeWrite();
@@ -510,7 +510,7 @@ test('a client does not wait for a crowd that has stopped reading', async () => 
   await nextTurn();
   publisher.chunks = [];
   publisher.send(`${ALTERNATING}PING\r\n`);
-  for (let ms = 0; ms < REPAYMENT_MS + 2 * SHORT_WRITE_DEADLINE_MS; ms += 5) await pass(node, 5);
+  for (let ms = 0; ms < 3 * SHORT_WRITE_DEADLINE_MS; ms += 5) await pass(node, 5);
   assert.ok(readers.every(({ connection }) => connection.closed));
   assert.match(Buffer.concat(publisher.chunks).toString(), /PONG/);
   await assertAllReleased(node);

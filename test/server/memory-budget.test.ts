@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
-import { STALL_MS } from '../../src/server/time-limits.ts';
+import { STALL_MS } from '../../src/base/time-limits.ts';
 import { SECOND_TIER } from '../harness/seeds.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until } from './harness.ts';
 
