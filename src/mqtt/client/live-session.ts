@@ -28,7 +28,7 @@ import type { BrokerContext } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
 import { mayReceive, maySubscribe } from '../sessions/readers.ts';
 import { removeFormerConsumers } from '../sessions/reference-session.ts';
-import type { ConsumerInfo } from '../store/consumers.ts';
+import type { ConsumerEditor, ConsumerInfo } from '../store/consumers.ts';
 import { SharedRun } from '../store/shared-run.ts';
 import { API_CODE, asStoreError } from '../store/store-error.ts';
 import { MESSAGES } from '../store/streams.ts';
@@ -68,6 +68,7 @@ export class LiveSession implements IntakeSession {
   readonly #account: MqttAccount;
   readonly #device: Device;
   readonly #window: number;
+  readonly #editor: ConsumerEditor;
   readonly #saves = new SharedRun(() => this.#write());
   /** Ends when the last change of subscriptions has. */
   #changes: Promise<void> | undefined;
@@ -94,6 +95,7 @@ export class LiveSession implements IntakeSession {
     this.#device = device;
     this.claim = settings.claim;
     this.#window = settings.window;
+    this.#editor = { description: '', confirmClaim: this.confirmClaim };
   }
 
   get claimId(): string {
@@ -129,7 +131,7 @@ export class LiveSession implements IntakeSession {
       await this.#saves.run();
     }
     const [info] = await Promise.all([
-      needsConsumer ? consumers.confirmSession(record, this.#window) : this.#fitConsumer(),
+      needsConsumer ? consumers.confirmSession(record, this.#window, this.#editor) : this.#fitConsumer(),
       ...storedShares(record.filters).map((filter) => consumers.putShare(filter)),
     ]);
     if (record.former.length > 0) {
@@ -323,10 +325,10 @@ export class LiveSession implements IntakeSession {
   async #fitConsumer(): Promise<ConsumerInfo | undefined> {
     const { record } = this.claim;
     const { consumers } = this.#account;
-    if (record.filters.some(isStored)) return consumers.putSession(record, this.#window);
+    if (record.filters.some(isStored)) return consumers.putSession(record, this.#window, this.#editor);
     if (!record.hasConsumer) return undefined;
     this.deliveries?.detach();
-    await consumers.remove(consumers.nameOf(record.key));
+    await consumers.removeSession(record.key, this.#editor);
     record.hasConsumer = false;
     record.startSeq = 0;
     return undefined;

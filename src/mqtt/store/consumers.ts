@@ -1,5 +1,8 @@
 /**
  * Manages the consumers of `$MQTT_msgs`: one for each session with QoS 1 or 2, and one for each shared subscription.
+ *
+ * A node may still be changing a session's consumer when another one has taken the session. So each change gives the
+ * consumer a random description, and expects the one that its connection saw before it last confirmed its claim.
  */
 import { IF_DESCRIPTION_HEADER } from '../../base/api/call-conditions.ts';
 import { withHeader } from '../../base/headers/header-block.ts';
@@ -24,6 +27,7 @@ export const SHARE_QUEUE = 'members';
 
 interface ConsumerConfig extends Readonly<Record<string, unknown>> {
   readonly durable_name: string;
+  readonly description?: string;
   readonly deliver_subject: string;
   readonly deliver_group?: string;
   readonly filter_subjects?: readonly string[];
@@ -37,6 +41,14 @@ export interface ConsumerInfo {
   readonly num_ack_pending: number;
   readonly num_pending: number;
   readonly push_bound?: boolean;
+}
+
+/** A connection that changes its session's consumer. Before each change, it saves the session's record. */
+export interface ConsumerEditor {
+  /** Of the consumer as it last saw it. Empty: it has seen none. */
+  description: string;
+  /** Rejects if another connection has taken the session. */
+  readonly confirmClaim: () => Promise<unknown>;
 }
 
 export class Consumers {
@@ -77,18 +89,32 @@ export class Consumers {
   }
 
   /** Creates or updates the consumer of a session. `window`: most messages in flight. @throws {StoreError} */
-  putSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
-    return this.#putOrKeep(this.#sessionConfig(record, window), { mayWiden: false });
+  putSession(record: SessionRecord, window: number, by: ConsumerEditor): Promise<ConsumerInfo> {
+    return this.#putOrKeep(this.#sessionConfig(record, window), by, { mayWiden: false });
   }
 
   /** Like `putSession` for a consumer that is probably in order, which then costs no write. @throws {StoreError} */
-  async confirmSession(record: SessionRecord, window: number): Promise<ConsumerInfo> {
+  async confirmSession(record: SessionRecord, window: number, by: ConsumerEditor): Promise<ConsumerInfo> {
     const config = this.#sessionConfig(record, window);
     const info = await this.info(config.durable_name);
     const fits = ([name, value]: [string, unknown]): boolean => String(info?.config[name]) === String(value);
-    return info !== undefined && Object.entries(config).every(fits)
-      ? info
-      : this.#putOrKeep(config, { mayWiden: true });
+    if (info === undefined || !Object.entries(config).every(fits)) {
+      await acceptAsSeen(info, by);
+      return this.#putOrKeep(config, by, { mayWiden: true });
+    }
+    by.description = descriptionOf(info);
+    return info;
+  }
+
+  /** Deletes the consumer of a session that goes on. @throws {StoreError} */
+  async removeSession(key: string, by: ConsumerEditor): Promise<void> {
+    const name = this.nameOf(key);
+    while (!(await this.#removeIf(name, by.description))) {
+      const info = await this.info(name);
+      if (info === undefined) break;
+      await acceptAsSeen(info, by);
+    }
+    by.description = '';
   }
 
   /**
@@ -96,17 +122,34 @@ export class Consumers {
    * granted them. It must still resume and unsubscribe. So it keeps a consumer that covers them, or with `mayWiden` gets
    * one for everything. It drops the messages that it didn't ask for.
    */
-  async #putOrKeep(config: ConsumerConfig, { mayWiden }: { readonly mayWiden: boolean }): Promise<ConsumerInfo> {
+  async #putOrKeep(
+    config: ConsumerConfig,
+    by: ConsumerEditor,
+    { mayWiden }: { readonly mayWiden: boolean },
+  ): Promise<ConsumerInfo> {
     const filters = config.filter_subjects!;
     try {
-      return await this.#put(config);
+      return await this.#putAs(config, by);
     } catch (error) {
       if (filters.length <= FEW_FILTERS || asStoreError(error).isPassing) throw error;
       const info = await this.info(config.durable_name);
       const present = new SubjectTrie(info?.config.filter_subjects?.map((filter) => [filter, filter] as const));
       if (filters.every((filter) => present.including(filter).length > 0)) return info!;
       if (!mayWiden) throw error;
-      return this.#put({ ...config, filter_subjects: [`${MESSAGE_PREFIX}>`] });
+      return this.#putAs({ ...config, filter_subjects: [`${MESSAGE_PREFIX}>`] }, by);
+    }
+  }
+
+  async #putAs(config: ConsumerConfig, by: ConsumerEditor): Promise<ConsumerInfo> {
+    for (;;) {
+      const description = randomToken(this.#context.runtime);
+      const put = this.#put({ ...config, description }, expecting(by.description));
+      const info = await tolerating(put, API_CODE.consumerNotFound);
+      if (info !== undefined) {
+        by.description = description;
+        return info;
+      }
+      await acceptAsSeen(await this.info(config.durable_name), by);
     }
   }
 
@@ -166,8 +209,13 @@ export class Consumers {
     const request = { stream_name: MESSAGES, action: 'update', config: { ...info.config, description } };
     const update = link.call(`CONSUMER.CREATE.${MESSAGES}.${name}`, request);
     if ((await tolerating(update, API_CODE.noConsumerToUpdate)) === undefined || !(await isUnused())) return;
-    const headers = withHeader(NO_BYTES, `${IF_DESCRIPTION_HEADER}: ${description}`);
-    await tolerating(link.call(`CONSUMER.DELETE.${MESSAGES}.${name}`, undefined, headers), API_CODE.consumerNotFound);
+    await this.#removeIf(name, description);
+  }
+
+  /** False: there is no such consumer with this description. */
+  async #removeIf(name: string, description: string): Promise<boolean> {
+    const call = this.#streams.link.call(`CONSUMER.DELETE.${MESSAGES}.${name}`, undefined, expecting(description));
+    return (await tolerating(call, API_CODE.consumerNotFound, API_CODE.streamNotFound)) !== undefined;
   }
 
   /** Yields this broker's consumers. @throws {StoreError} */
@@ -204,8 +252,22 @@ export class Consumers {
     };
   }
 
-  #put(config: ConsumerConfig): Promise<ConsumerInfo> {
+  #put(config: ConsumerConfig, headers?: Buffer): Promise<ConsumerInfo> {
     const request = { stream_name: MESSAGES, config };
-    return this.#streams.link.call(`CONSUMER.CREATE.${MESSAGES}.${config.durable_name}`, request);
+    return this.#streams.link.call(`CONSUMER.CREATE.${MESSAGES}.${config.durable_name}`, request, headers);
   }
+}
+
+function expecting(description: string): Buffer {
+  return withHeader(NO_BYTES, `${IF_DESCRIPTION_HEADER}: ${description}`);
+}
+
+function descriptionOf(info: ConsumerInfo | undefined): string {
+  return info?.config.description ?? '';
+}
+
+/** Lets the editor replace this state of the consumer, unless that may be a later connection's. @throws {StoreError} */
+async function acceptAsSeen(info: ConsumerInfo | undefined, by: ConsumerEditor): Promise<void> {
+  await by.confirmClaim();
+  by.description = descriptionOf(info);
 }

@@ -32,6 +32,12 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, false)',
   ],
   [
+    "a late SUBSCRIBE changes the consumer of its device's next connection",
+    'mqtt/store/consumers.ts',
+    'expecting(by.description)',
+    'mutant(ID, $&, undefined)',
+  ],
+  [
     'a refusal between nodes arrives without its code',
     'cluster/wire/link-frames.ts',
     'code: known',

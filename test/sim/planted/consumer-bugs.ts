@@ -253,9 +253,9 @@ export const CONSUMER_BUGS = {
     what: 'a resumed session starts at the newest message',
     changes: [
       faulty(Consumers, {
-        async confirmSession(record, window) {
+        async confirmSession(record, window, by) {
           await this.remove(this.nameOf(record.key));
-          return this.putSession(record, window);
+          return this.putSession(record, window, by);
         },
       }),
     ],
