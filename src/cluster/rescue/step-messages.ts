@@ -79,7 +79,7 @@ export interface Weight {
   readonly stream: string;
   readonly messages: number;
   readonly lastTimestampUs: number;
-  /** The time of its last write that was not bookkeeping: a message, an ack, or a change such as a purge. */
+  /** The time of its last message, ack or new durable consumer. */
   readonly promisedUs?: number | undefined;
   /** See `Weighing.untilUs`. */
   readonly newest?: MessagePosition | undefined;

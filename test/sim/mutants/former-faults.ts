@@ -172,12 +172,6 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, false)',
   ],
   [
-    'a rescue overlooks a purge when it weighs two histories',
-    'jetstream/upkeep/set-aside.ts',
-    'stream.lastChangeUs',
-    'mutant(ID, $&, 0)',
-  ],
-  [
     'a pull for a deleted consumer gets no answer over a leaf link',
     'jetstream/consume/consumer-gateway.ts',
     'this.#mayBeAnsweredElsewhere(request, publisher)',

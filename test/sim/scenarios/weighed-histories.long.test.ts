@@ -62,30 +62,23 @@ for (const acks of [false, true]) {
   });
 }
 
-for (const [call, body, left] of [
-  ['STREAM.PURGE.S', { seq: 6 }, 5],
-  ['CONSUMER.DELETE.S.worker', undefined, 10],
-] as const) {
-  day(`a ${call} on old disks outweighs the messages of a newer one, also after a restart`, RELAXED, async (day) => {
-    const old = day.nodes.slice(0, 2);
-    await day.create('S', 10);
-    await addConsumer(day.client, 'S.worker', {});
-    await rescueAfter(
-      day,
-      () => day.fill('S', 20),
-      async () => {
-        await day.stage.eventually('S has a leader', () => streamInfo(day.client, 'S'));
-        assert.ok(await api(day.client, call, body));
-        await Promise.all(old.map((node) => day.stop(node)));
-        day.start(old);
-        await day.stage.eventually('S has a leader', () => streamInfo(day.client, 'S'));
-      },
-      true,
-    );
-    const setAside = (await day.operator.readSetAside()).flatMap(({ payloads }) => payloads).length;
-    assert.deepEqual([await day.count('S'), setAside >= 20], [left, true]);
-  });
-}
+day('a purge of nothing on old disks does not outweigh the messages of a newer one', RELAXED, async (day) => {
+  const old = day.nodes.slice(0, 2);
+  await day.create('S', 10);
+  await rescueAfter(
+    day,
+    () => day.fill('S', 20),
+    async () => {
+      await day.stage.eventually('S has a leader', () => streamInfo(day.client, 'S'));
+      assert.ok(await api(day.client, 'STREAM.PURGE.S', { filter: 'other' }));
+      await Promise.all(old.map((node) => day.stop(node)));
+      day.start(old);
+      await day.stage.eventually('S has a leader', () => streamInfo(day.client, 'S'));
+    },
+    true,
+  );
+  assert.equal(await day.count('S'), 30);
+});
 
 for (const taken of ['OTHER', 'later']) {
   const subjects = taken === 'later' ? ['S'] : ['S', 'later'];
