@@ -1,7 +1,8 @@
-/** Tests that a node which wakes from a freeze leaves alone the consumer of a session that has moved meanwhile. */
+/** Tests that a session's subscriptions survive changes of its consumer by a node that was frozen, or by an operator. */
 import assert from 'node:assert/strict';
+import type { ConsumerInfo } from '../../src/mqtt/store/consumers.ts';
 import { MESSAGES, SESSIONS } from '../../src/mqtt/store/streams.ts';
-import { streamInfo } from '../sim/clients/jetstream.ts';
+import { api, streamInfo } from '../sim/clients/jetstream.ts';
 import { scenario } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -57,5 +58,28 @@ for (const [packet, change] of Object.entries(CHANGES)) {
       const topics = (await (await connect(stage, id, sound)).drain()).map(({ topic }) => topic);
       assert.deepEqual(topics, [id]);
     }
+  });
+}
+
+for (const description of ['boiler', 'boiler in hall 3 ', 'two\nlines']) {
+  const title = `a device changes its subscriptions although its consumer is described as ${JSON.stringify(description)}`;
+  scenario(title, { nodes: 1, mqtt: '' }, async (stage) => {
+    const { admin } = stage.operator;
+    const list = async () =>
+      ((await api(admin, `CONSUMER.LIST.${MESSAGES}`)) as { consumers: ConsumerInfo[] }).consumers;
+    const describe = async (): Promise<void> => {
+      const [{ name, config }] = (await list()) as [ConsumerInfo];
+      const request = { stream_name: MESSAGES, config: { ...config, description } };
+      assert.ok(await api(admin, `CONSUMER.CREATE.${MESSAGES}.${name}`, request));
+    };
+    const device = await connect(stage, 'device', LASTING);
+    await device.subscribe({ old: 1 });
+    await describe();
+    assert.deepEqual(await device.subscribe({ new: 1 }), [1]);
+    await (await connect(stage, 'publisher')).publish('new', 'news', { qos: 1 });
+    assert.deepEqual(await device.messages(), ['new=news q1']);
+    await describe();
+    await device.unsubscribe('old', 'new');
+    assert.deepEqual(await list(), []);
   });
 }

@@ -4,7 +4,7 @@
  * A node may still be changing a session's consumer when another one has taken the session. So each change gives the
  * consumer a random description, and expects the one that its connection saw before it last confirmed its claim.
  */
-import { IF_DESCRIPTION_HEADER } from '../../base/api/call-conditions.ts';
+import { descriptionToken, IF_DESCRIPTION_HEADER } from '../../base/api/call-conditions.ts';
 import { withHeader } from '../../base/headers/header-block.ts';
 import { SubjectTrie } from '../../base/matching/subject-trie.ts';
 import { randomToken } from '../../base/text/random-token.ts';
@@ -13,7 +13,7 @@ import { type Filter, shareKey, storedSubjects, type SessionRecord } from '../co
 import type { BrokerContext } from '../context.ts';
 import { MESSAGE_PREFIX } from '../message-layout.ts';
 import { MAX_REPEAT_MS } from '../time-limits.ts';
-import { API_CODE, asStoreError, tolerating } from './store-error.ts';
+import { API_CODE, asStoreError, StoreError, tolerating } from './store-error.ts';
 import { DELIVER_PREFIX, MESSAGES, type Streams } from './streams.ts';
 import { NS_PER_MS } from '../../base/time/units.ts';
 
@@ -23,6 +23,8 @@ const ENDLESS_ATTEMPTS = 2 ** 31 - 1;
 const MAX_DELAYED = 1_000_000;
 /** Any node can give a consumer this many filters. */
 const FEW_FILTERS = 1000;
+/** A change is refused once for each late change of an earlier connection, and for its own repetition. */
+const MAX_EDIT_ATTEMPTS = 8;
 export const SHARE_QUEUE = 'members';
 
 interface ConsumerConfig extends Readonly<Record<string, unknown>> {
@@ -109,9 +111,10 @@ export class Consumers {
   /** Deletes the consumer of a session that goes on. @throws {StoreError} */
   async removeSession(key: string, by: ConsumerEditor): Promise<void> {
     const name = this.nameOf(key);
-    while (!(await this.#removeIf(name, by.description))) {
+    for (let attempt = 1; !(await this.#removeIf(name, by.description)); attempt++) {
       const info = await this.info(name);
       if (info === undefined) break;
+      if (attempt === MAX_EDIT_ATTEMPTS) throw keepsChanging();
       await acceptAsSeen(info, by);
     }
     by.description = '';
@@ -141,7 +144,7 @@ export class Consumers {
   }
 
   async #putAs(config: ConsumerConfig, by: ConsumerEditor): Promise<ConsumerInfo> {
-    for (;;) {
+    for (let attempt = 1; attempt <= MAX_EDIT_ATTEMPTS; attempt++) {
       const description = randomToken(this.#context.runtime);
       const put = this.#put({ ...config, description }, expecting(by.description));
       const info = await tolerating(put, API_CODE.consumerNotFound);
@@ -151,6 +154,7 @@ export class Consumers {
       }
       await acceptAsSeen(await this.info(config.durable_name), by);
     }
+    throw keepsChanging();
   }
 
   #sessionConfig({ key, filters, startSeq, expiryS }: SessionRecord, window: number): ConsumerConfig {
@@ -262,8 +266,12 @@ function expecting(description: string): Buffer {
   return withHeader(NO_BYTES, `${IF_DESCRIPTION_HEADER}: ${description}`);
 }
 
+function keepsChanging(): StoreError {
+  return new StoreError(API_CODE.unavailable, "the session's consumer keeps changing");
+}
+
 function descriptionOf(info: ConsumerInfo | undefined): string {
-  return info?.config.description ?? '';
+  return descriptionToken(info?.config.description);
 }
 
 /** Lets the editor replace this state of the consumer, unless that may be a later connection's. @throws {StoreError} */
