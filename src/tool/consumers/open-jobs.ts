@@ -83,7 +83,8 @@ export async function infoWithJobs(
 ): Promise<{ readonly info: ConsumerInfo; readonly jobs: readonly OpenJob[] | undefined }> {
   type Answer = ConsumerInfo & { readonly millrace?: { readonly open_jobs?: readonly OpenJobJson[] } };
   const api = await context.api();
-  const info = await api.request<Answer>(`CONSUMER.INFO.${path}`, undefined, { [OPEN_JOBS_HEADER]: String(limit) });
+  const headers = api.connection.info?.headers === true ? { [OPEN_JOBS_HEADER]: String(limit) } : undefined;
+  const info = await api.request<Answer>(`CONSUMER.INFO.${path}`, undefined, headers);
   const listed = info.millrace?.open_jobs;
   const workers = await findWorkers(context, new Set(listed?.flatMap(({ worker }) => worker ?? [])));
   return { info, jobs: listed?.map((job) => ({ ...job, worker: workers.get(job.worker ?? '') })) };
