@@ -1,7 +1,8 @@
 /** Tests the console's put over a key that its page has shown. */
 import assert from 'node:assert/strict';
+import type { ApiMessage } from '../../../src/monitoring/console/actions/stored-messages.ts';
 import { press } from '../clients/console.ts';
-import { streamInfo } from '../clients/jetstream.ts';
+import { api, streamInfo } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
 
 scenario('a new value reaches the stream to which its bucket republishes', { nodes: 1 }, async (stage) => {
@@ -51,3 +52,21 @@ scenario('the console can shorten a value in a full bucket', { nodes: 1 }, async
   const put = { account: 'APP', bucket: 'b', key: 'key', data: btoa('x'), id: 'once', revision: 1 };
   assert.equal(await press(world, user, 'putKey', put), 200);
 });
+
+scenario(
+  'a new value has no condition for other streams to refuse, and can be repeated',
+  { nodes: 1 },
+  async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'KV_b', { subjects: ['$KV.b.>'] });
+    await operator.admin.request('$KV.b.key', 'first');
+    const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
+    const put = (id: string) =>
+      press(world, user, 'putKey', { account: 'APP', bucket: 'b', key: 'key', data: '', revision: 1, id });
+    assert.deepEqual([await put('once'), await put('once'), await put('onc')], [200, 200, 409]);
+    const { message } = (await api(operator.admin, 'STREAM.MSG.GET.KV_b', { last_by_subj: '$KV.b.key' })) as {
+      message: ApiMessage;
+    };
+    assert.deepEqual([message.seq, atob(message.hdrs!)], [2, 'NATS/1.0\r\nNats-Msg-Id: console-once\r\n\r\n']);
+  },
+);

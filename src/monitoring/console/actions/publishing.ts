@@ -1,5 +1,4 @@
 /** The console's actions that publish a message to a stream, or set the value of a key. */
-import { WRONG_LAST_SEQUENCE, wrongLastSequence } from '../../../base/api/api-errors.ts';
 import { countedBytes } from '../../../base/api/message-size.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/matching/subjects.ts';
@@ -11,7 +10,6 @@ import { headerBlock, type SessionRequest, type UserSession } from '../user-sess
 import { name, type ActionInput } from './input.ts';
 import { StoredMessages } from './stored-messages.ts';
 
-const KEY_HAS_CHANGED = [wrongLastSequence(0).errCode, WRONG_LAST_SEQUENCE.errCode];
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
 
 /** The message as the user has entered it, with the lines of its headers. */
@@ -24,7 +22,7 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   const id = idHeaders(input);
   const info = await streamWithSubject(session, { stream, subject: plain.subject });
   const { config, state } = info;
-  const message = withHeaders(plain, id, session, info) ?? plain;
+  const message = withHeaders(plain, id, session, info);
   if (config.no_ack === true) {
     session.publish(message);
     return {};
@@ -35,7 +33,10 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   return { ...stored, interest: state.consumer_count === 0 ? 'none' : 'possible' };
 }
 
-/** With `revision`, a key that has changed since is overwritten only with the user's consent. */
+/**
+ * With `revision`, a key that has changed since is overwritten only with the user's consent. That is checked by a read:
+ * a condition in the message would make any other stream that captures it refuse it.
+ */
 export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
   if (!isKey(key)) {
@@ -46,23 +47,13 @@ export async function putKey(session: UserSession, input: ActionInput): Promise<
   if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
   const [plain, id] = [messageOf(subject, input), idHeaders(input)];
   const info = await streamWithSubject(session, { stream, subject });
-  const unconditional = withHeaders(plain, id, session, info) ?? plain;
-  if (expected === '') return session.store(unconditional);
-  const conditional = withHeaders(plain, [`Nats-Expected-Last-Subject-Sequence: ${expected}`, ...id], session, info);
-  const lastSeq = async (): Promise<number> =>
-    (await new StoredMessages(session, stream).get({ last_by_subj: subject }))?.seq ?? 0;
-  // A republished value keeps its headers, and a stream that captures it would refuse it for the condition.
-  if (info.config['republish'] !== undefined || conditional === undefined) {
-    const seq = await lastSeq();
-    if (seq !== Number(expected)) throw keyChanged(key, seq);
-    return session.store(unconditional);
+  if (expected !== '') {
+    const last = await new StoredMessages(session, stream).get({ last_by_subj: subject });
+    const seq = last?.seq ?? 0;
+    const isRepeat = id.some((line) => Buffer.from(last?.hdrs ?? '', 'base64').includes(`${line}\r\n`));
+    if (seq !== Number(expected) && !isRepeat) throw keyChanged(key, seq);
   }
-  try {
-    return await session.store(conditional);
-  } catch (error) {
-    if (!(error instanceof ConsoleError && KEY_HAS_CHANGED.includes(error.apiCode ?? 0))) throw error;
-    throw keyChanged(key, await lastSeq());
-  }
+  return session.store(withHeaders(plain, id, session, info));
 }
 
 /** `seq`: the key's present revision; 0 if it has none. */
@@ -82,20 +73,21 @@ function idHeaders(input: ActionInput): string[] {
   return id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
 }
 
-/** Adds the console's own headers. Undefined: the message would then exceed a limit. */
+/** Adds the console's own headers, unless the message would then exceed a limit. */
 function withHeaders(
-  { subject, lines, payload }: Draft,
+  plain: Draft,
   own: readonly string[],
   session: UserSession,
   { config, state }: StreamInfo,
-): SessionRequest | undefined {
+): SessionRequest {
+  const { subject, lines, payload } = plain;
   const headers = headerBlock([...lines, ...own]);
   const exceeds = (limit = -1, bytes = headers.length + payload.length): boolean => limit > 0 && bytes > limit;
   const keptBytes = config['discard'] === 'new' ? state.bytes : 0;
   const storedBytes = keptBytes + countedBytes('file', Buffer.byteLength(subject), headers.length, payload.length);
   const isTooLarge =
     exceeds(session.maxPayloadBytes) || exceeds(config.max_msg_size) || exceeds(config.max_bytes, storedBytes);
-  return isTooLarge ? undefined : { subject, headers, payload };
+  return isTooLarge ? plain : { subject, headers, payload };
 }
 
 function messageOf(subject: string, input: ActionInput): Draft {
