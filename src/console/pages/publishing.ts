@@ -49,9 +49,10 @@ export function putKey(name: BucketName, entry = { key: '', value: '', revision:
     confirm: 'Put',
     isWide: true,
     submit: async (consent) => {
-      const put = { key: key.value.trim(), data: value.base64() };
+      // A consent makes it another message, because a repeat would not overwrite the newer value.
+      const put = { key: key.value.trim(), data: value.base64(), consent };
       const revision = put.key === entry.key ? entry.revision : 0;
-      const { seq } = await change('putKey', { ...name, ...withId(put), revision, consent }, REPEATABLE);
+      const { seq } = await change('putKey', { ...name, ...withId(put), revision }, REPEATABLE);
       return `${key.value} has revision ${seq}`;
     },
   });
