@@ -53,12 +53,15 @@ test('V8 follows its option for the growth of the young generation while it runs
   const program = `
     const v8 = require('v8');
     const size = () => v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size;
-    const sizeAfterWork = (factor) => {
+    const peakDuringWork = (factor) => {
       v8.setFlagsFromString('--semi-space-growth-factor=' + factor);
       const kept = [];
-      for (let i = 0; i < 1_500_000; i++) kept.push({ i });
-      return size();
+      let peak = 0;
+      for (let i = 0; i < 1_500_000; i++) if (kept.push({ i }) % 10_000 === 0) peak = Math.max(peak, size());
+      return peak;
     };
-    console.log(sizeAfterWork(1) * 2 <= sizeAfterWork(2));`;
-  assert.equal(execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' }), 'true\n');
+    console.log(JSON.stringify([peakDuringWork(1), peakDuringWork(2)]));`;
+  const output = execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' });
+  const [held, grown] = JSON.parse(output) as [number, number];
+  assert.ok(2 * held <= grown, output);
 });
