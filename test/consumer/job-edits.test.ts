@@ -37,6 +37,27 @@ test('a wider filter on a work queue delivers the skipped jobs, and leaves runni
   assert.equal(group.leader.stream.state().messages, 4);
 });
 
+test('the next leader reports the same position if the last ack arrives while a wider filter is committed', async () => {
+  const group = await ConsumerGroup.open({ replicas: 3, stream: { retention: 'workqueue' } });
+  const config = (filter: string): ConsumerConfig => consumerConfig({ ackWaitMs: HOUR_MS, filterSubjects: [filter] });
+  await group.create(config('eu.*'));
+  await group.store('us.skipped', 'eu.running');
+  group.pull();
+  const running = (await group.run(1000)).find(({ kind }) => kind === 'message');
+  group.quorum = false;
+  const edit = group.consumers.create(config('*.*'), '');
+  await group.run(10);
+  group.ack(running!.reply);
+  await group.heal();
+  await group.settle(edit);
+  await group.run(1000);
+  const { streamSeq } = group.info().delivered;
+  await group.failOver({ lose: false });
+  assert.equal(group.info().delivered.streamSeq, streamSeq);
+  group.pull({ batch: 9 });
+  assert.deepEqual(attempts(await group.run(1000)), ['1#1']);
+});
+
 for (const jobs of [JOBS, undefined]) {
   test(`a delay runs on in a backup, ${jobs === undefined ? 'without' : 'with'} job settings`, async () => {
     const group = await groupWith({ ackWaitMs: 100, jobs }, 1);
