@@ -47,7 +47,7 @@ export interface ConsumerInfo {
 
 /** A connection that changes its session's consumer. Before each change, it saves the session's record. */
 export interface ConsumerEditor {
-  /** Of the consumer as it last saw it. Empty: it has seen none. */
+  /** The connection expects the consumer to have this description, which it saw last. Empty: it has seen none. */
   description: string;
   /** Rejects if another connection has taken the session. */
   readonly confirmClaim: () => Promise<unknown>;
