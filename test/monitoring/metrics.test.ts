@@ -279,3 +279,22 @@ test('long names do not make a scrape large', async () => {
   assert.ok(Buffer.byteLength(text) < 1024 * 1024, `${Buffer.byteLength(text)} bytes`);
   assert.deepEqual(problems, []);
 });
+
+function consumersWithOpenWork(name: string): ReturnType<typeof sources> {
+  const ages = { oldestOpenSeconds: 1234.567, oldestUndeliveredSeconds: 1234.567, heldSeconds: 12.345 };
+  const consumers = Array.from({ length: 1_000 }, (_, index) => consumerLoad(`${name}-${index}`, ages));
+  return sources(
+    loads({ streams: () => [streamLoad('ORDERS', { replica: replicaLoad({ consumers: () => consumers }) })] }),
+  );
+}
+
+test('consumers get the room that streams leave, so that the ages of open work push none of 1,000 out', async () => {
+  const { samples } = await scrape(consumersWithOpenWork('worker'));
+  assert.equal(samples.filter(({ name }) => name === 'millrace_consumer_pending_messages').length, 1_000);
+});
+
+test('consumers that fill all the room of a scrape leave it below 1 MiB', async () => {
+  const { text, samples } = await scrape(consumersWithOpenWork('worker-with-a-longer-name'));
+  assert.ok(samples.filter(({ name }) => name === 'millrace_consumer_pending_messages').length < 1_000);
+  assert.ok(Buffer.byteLength(text) < 1024 * 1024, `${Buffer.byteLength(text)} bytes`);
+});

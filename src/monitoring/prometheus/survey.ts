@@ -16,7 +16,7 @@ const MAX_CONSUMERS = 1_000;
 const MAX_NAMED = 100;
 /**
  * Limits for the text of the series. They leave room for everything else in a scrape of 1 MiB, however long the names
- * are.
+ * are. The consumers also get the room that the streams don't use.
  */
 const MAX_STREAM_BYTES = 450 * 1024;
 const MAX_CONSUMER_BYTES = 400 * 1024;
@@ -83,6 +83,11 @@ interface Candidate<T> {
   readonly size: number;
 }
 
+interface Choice<Row> {
+  readonly rows: readonly Row[];
+  readonly unusedBytes: number;
+}
+
 interface ConsumerItem {
   readonly stream: StreamLoad;
   readonly load: ConsumerLoad;
@@ -137,15 +142,20 @@ export class Surveyor {
       return { row: [labels, stream.replica] as const, bytes: streamBytes(labels, stream.replica) };
     });
     await slice.next();
-    const shownConsumers = choose(consumers, MAX_CONSUMERS, MAX_CONSUMER_BYTES, ({ item }) => {
-      const labels = { ...streamLabels(item.stream), consumer: item.load.name };
-      return { row: [labels, item] as const, bytes: consumerBytes(labels, item.load) };
-    });
-    totals.streamsWithoutSeries = streams.length - shownStreams.length;
-    totals.consumersWithoutSeries = consumers.length - shownConsumers.length;
+    const shownConsumers = choose(
+      consumers,
+      MAX_CONSUMERS,
+      MAX_CONSUMER_BYTES + shownStreams.unusedBytes,
+      ({ item }) => {
+        const labels = { ...streamLabels(item.stream), consumer: item.load.name };
+        return { row: [labels, item] as const, bytes: consumerBytes(labels, item.load) };
+      },
+    );
+    totals.streamsWithoutSeries = streams.length - shownStreams.rows.length;
+    totals.consumersWithoutSeries = consumers.length - shownConsumers.rows.length;
     return {
-      streams: shownStreams,
-      consumers: shownConsumers,
+      streams: shownStreams.rows,
+      consumers: shownConsumers.rows,
       leaderless: withinBytes(leaderless, MAX_NAMED_BYTES),
       unreplicated: withinBytes(unreplicated, MAX_NAMED_BYTES),
       totals,
@@ -281,8 +291,8 @@ function choose<T, Row>(
   maxRows: number,
   maxBytes: number,
   rowOf: (candidate: Candidate<T>) => { readonly row: Row; readonly bytes: number } | undefined,
-): readonly Row[] {
-  const take = (from: readonly Candidate<T>[]): readonly Row[] => {
+): Choice<Row> {
+  const take = (from: readonly Candidate<T>[]): Choice<Row> => {
     const rows: Row[] = [];
     let left = maxBytes;
     for (const candidate of from) {
@@ -293,11 +303,11 @@ function choose<T, Row>(
       rows.push(shown.row);
       candidate.track.isShown = true;
     }
-    return rows;
+    return { rows, unusedBytes: left };
   };
   for (const { track } of candidates) track.isShown = false;
-  const all = candidates.length <= maxRows ? take(candidates) : [];
-  if (all.length === candidates.length) return all;
+  const all = candidates.length <= maxRows ? take(candidates) : undefined;
+  if (all?.rows.length === candidates.length) return all;
   return take(firstCandidates(candidates, maxRows));
 }
 
