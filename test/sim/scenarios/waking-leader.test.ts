@@ -1,0 +1,52 @@
+/** A leader that wakes from a freeze, and gets the deliveries of its successor before it learns that there is one. */
+import assert from 'node:assert/strict';
+import { outcomeOf, settledMembers } from '../clients/jetstream.ts';
+import { scenario } from '../scenario.ts';
+import { Worker } from '../workloads/workers.ts';
+import type { World } from '../world.ts';
+
+const FREEZE_MS = 3_000;
+const ACK_WAIT_MS = 30_000;
+
+/** A node that gets no Raft frames, while its other traffic arrives. */
+let deafNode: string | undefined;
+
+function dropRaftFrames(world: World): void {
+  for (const node of world.nodes) {
+    node.wrapFactories((inner) => ({
+      ...inner,
+      createRaftHost: ({ transport, ...options }) => {
+        const send: typeof transport.send = (to, frame, link) => {
+          if (to !== deafNode) transport.send(to, frame, link);
+        };
+        return inner.createRaftHost({ ...options, transport: { ...transport, send } });
+      },
+    }));
+  }
+}
+
+// This is a rare case (docs/rare-cases.md). The scenario shows that it costs a repeat, and no job.
+scenario(
+  'a job comes again after its ack wait if a replaced leader has got its ack, and the later jobs follow',
+  { nodes: 3, prepare: dropRaftFrames, isTestOnly: true },
+  async (stage) => {
+    const { world } = stage;
+    await stage.addStream('S', { subjects: ['job'], num_replicas: 3 });
+    const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
+    const leader = world.node(name!);
+    const publisher = stage.client('publisher', { node: world.nodes.find((node) => node !== leader)!, stays: true });
+    const worker = await Worker.start(stage, 'S', 'pushOneLimited', leader);
+    await world.sleep(100);
+
+    deafNode = leader.name;
+    leader.freeze(FREEZE_MS);
+    await world.sleep(FREEZE_MS / 2);
+    for (let job = 0; job < 2; job++) assert.equal(outcomeOf(await publisher.request('job', 'x')).kind, 'done');
+    await world.within(FREEZE_MS, 'the first job arrives', () => worker.got.has(1));
+    await world.sleep(10);
+    deafNode = undefined;
+
+    await world.within(ACK_WAIT_MS, 'the second job arrives', () => worker.got.has(2));
+    assert.deepEqual([worker.highestAttempt, worker.client.hasStayed], [2, true]);
+  },
+);
