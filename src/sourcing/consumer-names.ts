@@ -36,7 +36,7 @@ export class ConsumerNames {
     const owners = this.#owners(source);
     if (source === config.mirror) return owners.map((own) => `JS_MIRROR_${own}`);
     const index = indexName(source);
-    const histories = this.#stream.lineage().histories ?? [];
+    const histories = this.#stream.sourceHistories();
     const removed = histories.filter(([each, { isRemoved }]) => isRemoved && originOf(each) === originOf(index));
     // A memory stream loses its histories with its messages.
     const forgotten = config.storage === 'memory' ? LATEST : 0;
@@ -63,7 +63,7 @@ export class ConsumerNames {
     const stream = this.#stream;
     const added = sources.map(indexName).filter((index) => stream.sourceHistory(index)?.generation !== undefined);
     if (added.length === 0) return new Set();
-    const removed = (stream.lineage().histories ?? []).filter(([, { isRemoved }]) => isRemoved);
+    const removed = stream.sourceHistories().filter(([, { isRemoved }]) => isRemoved);
     const hasCopied = (index: string): boolean => stream.sourcePosition(index) !== undefined;
     const settled = removed.filter(([index, { generation }]) => generation === undefined || hasCopied(index));
     const known = new Set(settled.map(([index]) => originOf(index)));

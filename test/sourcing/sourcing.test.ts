@@ -6,6 +6,7 @@ import type { Seq } from '../../src/base/brand.ts';
 import type { StreamConfig, StreamSource } from '../../src/stream/index.ts';
 import { seedsUpTo } from '../harness/seeds.ts';
 import { plainSource } from '../harness/stream-config.ts';
+import { inPause } from '../stream/entry-pauses.ts';
 import { openFixture, readAll, type Fixture, THREE, type FixtureOptions } from '../stream/stream-fixture.ts';
 import { Random } from '../sim/random.ts';
 import { FakeUpstream } from './fake-upstream.ts';
@@ -494,4 +495,22 @@ test('a source that is removed while it waits for room stores nothing more', asy
   await pass(20);
   await purge(taking);
   assert.deepEqual(payloads(taking), []);
+});
+
+test('an edit that is noticed in the middle of an entry reads no index, and keeps the former consumer', async (t) => {
+  const { stream, upstream, sourcing: links, submit, pass } = await take({ sources: [FAR_ORIGIN], subjects: ['own'] });
+  upstream.ackPolicy = 'flow_control';
+  await pass(20);
+  const deletions = (): number => upstream.requests.filter(({ subject }) => subject.includes('.DELETE.')).length;
+  const config = { ...stream.config, sources: [{ ...FAR_ORIGIN, filterSubject: 'up.x' }] };
+  await Promise.all([stream.execute({ op: 'configure', config, revision: 2 }), pass(0)]);
+
+  const before = deletions();
+  const lineage = t.mock.method(stream, 'lineage');
+  const inEntry = inPause(stream, 2, () => [links.info()[0]?.source.filterSubject, deletions() - before]);
+  submit(Array.from({ length: 4 }, () => ({ subject: 'own' })));
+  await pass(20);
+  assert.deepEqual(await inEntry, ['up.x', 0]);
+  assert.equal(lineage.mock.callCount(), 0);
+  assert.ok(deletions() > before, 'the former consumer goes once the new one exists');
 });
