@@ -45,6 +45,8 @@ const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
 const FORGETTING_MS = 7000;
+/** Longer than a call to a healthy disk or peer. */
+const SECOND_LOOK_MS = 30;
 
 /** `rough`: each node may have got an item for each peer, and for each stream that is left. */
 export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Promise<void> {
@@ -56,6 +58,11 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
     await world.sleep(DEFAULT_EXPIRES_MS);
     aged = census(stage);
   }
+  // Work that repeats may be waiting for a call to the disk, and that wait is a timer too. One that leaks stays.
+  await world.sleep(SECOND_LOOK_MS);
+  const lasting = timersOf(stage);
+  for (const [place, size] of aged)
+    if (place.startsWith('timers:')) aged.set(place, Math.min(size, lasting.get(place) ?? 0));
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();
@@ -81,7 +88,7 @@ async function censusAfterUse(stage: Stage): Promise<Map<string, number>> {
   await stage.world.sleep(500);
   const sizes = census(stage);
   // Work that repeats has no timer while it waits for a disk or a peer.
-  await stage.world.sleep(30);
+  await stage.world.sleep(SECOND_LOOK_MS);
   for (const [place, size] of timersOf(stage)) sizes.set(place, Math.max(size, sizes.get(place) ?? 0));
   return sizes;
 }
