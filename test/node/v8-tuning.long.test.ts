@@ -61,7 +61,8 @@ test('V8 follows its option for the growth of the young generation while it runs
       return peak;
     };
     console.log(JSON.stringify([peakDuringWork(1), peakDuringWork(2)]));`;
-  const output = execFileSync(process.execPath, ['-e', program], { encoding: 'utf8' });
+  // While V8 marks the old generation in steps, the young one overflows its size for as long as the marking takes.
+  const output = execFileSync(process.execPath, ['--no-incremental-marking', '-e', program], { encoding: 'utf8' });
   const [held, grown] = JSON.parse(output) as [number, number];
   assert.ok(2 * held <= grown, output);
 });
