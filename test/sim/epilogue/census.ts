@@ -41,6 +41,8 @@ const FEW = [
   // The time limit of a greeting: each search greets all routes.
   'timers:()=>{call.cancel()',
 ].flatMap((line) => line.split(' '));
+/** The place of the simulator's own timers, which a server gets while it waits for its disk. */
+const DISK_CALLS = 'timers:endOfSleep';
 const FEW_ITEMS = 15;
 const MAX_ROUGH_ITEMS = 30;
 /** Time for requests whose clients have left, and for consumers that were theirs alone. */
@@ -58,11 +60,9 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
     await world.sleep(DEFAULT_EXPIRES_MS);
     aged = census(stage);
   }
-  // Work that repeats may be waiting for a call to the disk, and that wait is a timer too. One that leaks stays.
+  // An idle node calls its disk now and then, so only calls that follow each other are a leak.
   await world.sleep(SECOND_LOOK_MS);
-  const lasting = timersOf(stage);
-  for (const [place, size] of aged)
-    if (place.startsWith('timers:')) aged.set(place, Math.min(size, lasting.get(place) ?? 0));
+  aged.set(DISK_CALLS, Math.min(aged.get(DISK_CALLS) ?? 0, timersOf(stage).get(DISK_CALLS) ?? 0));
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();

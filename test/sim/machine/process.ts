@@ -66,6 +66,11 @@ export class Process extends SimulatedRuntime {
 
   /** Takes exactly this long. Never resolves if the process ends first. */
   sleep(durationMs: number): Promise<void> {
-    return new Promise((resolve) => super.after(durationMs, resolve));
+    return new Promise((resolve) => {
+      // The census tells this timer from the server's own by the name of its task.
+      super.after(durationMs, function endOfSleep() {
+        resolve();
+      });
+    });
   }
 }
