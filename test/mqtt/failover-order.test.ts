@@ -1,7 +1,7 @@
 /** Tests that a failing leader neither reorders a device's messages nor makes the broker double them. */
 import assert from 'node:assert/strict';
 import { api, settledMembers, storedPayloads } from '../sim/clients/jetstream.ts';
-import { createStream, scenario } from '../sim/scenario.ts';
+import { createStream, leaderOf, scenario } from '../sim/scenario.ts';
 import { cutOneWay, stallDisk } from '../sim/sick/ailments.ts';
 import type { Stage } from '../sim/stage.ts';
 import { connect, LASTING } from './probe.ts';
@@ -13,8 +13,7 @@ const PAYLOADS = ['1'.repeat(300_000), '2'];
 async function deviceBesideLeader(stage: Stage, replicas: number) {
   await connect(stage, 'first');
   await createStream(stage, 'S', { subjects: ['t'], num_replicas: replicas });
-  const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
-  const leader = stage.world.node(name!);
+  const leader = await leaderOf(stage, 'S');
   const node = stage.world.nodes.find((each) => each !== leader)!;
   return { leader, node, device: await connect(stage, 'device', { node }) };
 }

@@ -4,7 +4,7 @@ import type { RunningNode } from '../../src/node/assembly/planned-stop.ts';
 import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { isInSample } from '../harness/seeds.ts';
-import { addStream, readStream, streamInfo } from './clients/jetstream.ts';
+import { addStream, readStream, settledMembers, streamInfo } from './clients/jetstream.ts';
 import type { History } from './history.ts';
 import { privateOf } from './probed.ts';
 import type { ServerNode } from './server-node.ts';
@@ -90,6 +90,12 @@ export async function createStream(
   client = stage.operator.admin,
 ): Promise<void> {
   await stage.eventually(`${name} is created`, () => addStream(client, name, config));
+}
+
+/** Resolves with the stream's leader, once all its replicas are up to date. */
+export async function leaderOf(stage: Stage, stream: string): Promise<ServerNode> {
+  const [leader] = await stage.eventually(`${stream} is settled`, () => settledMembers(stage.operator.admin, stream));
+  return stage.world.node(leader!);
 }
 
 /** Kills the nodes at once. Resolves when they run again and all nodes are healthy. */

@@ -1,7 +1,7 @@
 /** Tests streams with `persist_mode: async`: what they gain, what they can lose, and that other streams lose nothing. */
 import assert from 'node:assert/strict';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
-import { createStream, scenario } from '../scenario.ts';
+import { createStream, leaderOf, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 
@@ -11,8 +11,7 @@ const SYNC_MS = 200;
 async function setUp(stage: Stage): Promise<ServerNode> {
   await createStream(stage, 'FAST', { persist_mode: 'async' });
   await createStream(stage, 'SAFE', { num_replicas: 3 });
-  const [name] = await stage.eventually('FAST is settled', () => settledMembers(stage.operator.admin, 'FAST'));
-  const node = stage.world.node(name!);
+  const node = await leaderOf(stage, 'FAST');
   node.volume.syncMs = SYNC_MS;
   return node;
 }

@@ -6,7 +6,7 @@ import { SECOND_TIER, THIRD_TIER } from '../../harness/seeds.ts';
 import type { Client } from '../clients/client.ts';
 import { api, outcomeOf, type PubAck, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import { headerOf, type Message } from '../clients/message-reader.ts';
-import { contentOf, createStream, restart, scenario, watchCalls } from '../scenario.ts';
+import { contentOf, createStream, leaderOf, restart, scenario, watchCalls } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 
@@ -40,11 +40,6 @@ async function write(client: Client, stream: string, value: string): Promise<num
   const outcome = outcomeOf<PubAck>(await client.request(`${stream}.key`, value));
   assert.ok(outcome.kind === 'done');
   return outcome.value.seq;
-}
-
-async function leaderOf(stage: Stage, stream: string): Promise<ServerNode> {
-  const [leader] = await stage.eventually(`${stream} is settled`, () => settledMembers(stage.operator.admin, stream));
-  return stage.world.node(leader!);
 }
 
 /** Creates a stream with the message `first`, and resolves with its leader. */

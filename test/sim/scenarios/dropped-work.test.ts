@@ -1,7 +1,7 @@
 /** Tests the count of messages that limits removed before a durable consumer had finished them. */
 import assert from 'node:assert/strict';
-import { ackConfirmed, api, type Delivery, fetch, settledMembers } from '../clients/jetstream.ts';
-import { createStream, restart, restartLeader, scenario } from '../scenario.ts';
+import { ackConfirmed, api, type Delivery, fetch } from '../clients/jetstream.ts';
+import { createStream, leaderOf, restart, restartLeader, scenario } from '../scenario.ts';
 import type { Stage } from '../stage.ts';
 
 const SECOND = 1e9;
@@ -74,8 +74,7 @@ scenario('a consumer that keeps up drops nothing, although the log gets its acks
   const lines = watchLog(stage);
   await createStream(stage, 'S', { max_msgs: 1, num_replicas: 3 });
   await stage.addConsumer('S.w', {});
-  const [leader] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
-  const client = stage.client('worker', { node: stage.world.node(leader!), stays: true });
+  const client = stage.client('worker', { node: await leaderOf(stage, 'S'), stays: true });
   await client.connected();
   for (let round = 0; round < 30; round++) {
     await client.request('S', 'job');

@@ -12,7 +12,7 @@ import type { Client } from '../clients/client.ts';
 import { api, settledMembers, streamInfo } from '../clients/jetstream.ts';
 import type * as Library from '../clients/official-client.ts';
 import { NodeProgram } from '../machine/node-program.ts';
-import { scenario, type ScenarioOptions } from '../scenario.ts';
+import { leaderOf, scenario, type ScenarioOptions } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import { HUB, startEdge } from '../sites.ts';
 import { RECOVERY_MS, type Stage } from '../stage.ts';
@@ -227,8 +227,7 @@ for (const [title, replicas, change] of FIRST_LEADS) {
   scenario(`a slow reader lists each live key once while ${title}`, { ...CLUSTER, ...THIRD_TIER }, async (stage) => {
     const { world } = stage;
     await stage.addStream('KV_B', { ...BUCKET, num_replicas: replicas });
-    const [name] = await stage.eventually('KV_B is settled', () => settledMembers(stage.operator.admin, 'KV_B'));
-    const leader = world.node(name!);
+    const leader = await leaderOf(stage, 'KV_B');
     const [follower, third] = world.nodes.filter((node) => node !== leader);
     const admin = stage.client('admin', { node: third!, stays: true });
     await admin.connected();

@@ -1,7 +1,7 @@
 /** A leader that wakes from a freeze, and gets the deliveries of its successor before it learns that there is one. */
 import assert from 'node:assert/strict';
-import { outcomeOf, settledMembers } from '../clients/jetstream.ts';
-import { scenario } from '../scenario.ts';
+import { outcomeOf } from '../clients/jetstream.ts';
+import { leaderOf, scenario } from '../scenario.ts';
 import { Worker } from '../workloads/workers.ts';
 import type { World } from '../world.ts';
 
@@ -32,8 +32,7 @@ scenario(
   async (stage) => {
     const { world } = stage;
     await stage.addStream('S', { subjects: ['job'], num_replicas: 3 });
-    const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
-    const leader = world.node(name!);
+    const leader = await leaderOf(stage, 'S');
     const publisher = stage.client('publisher', { node: world.nodes.find((node) => node !== leader)!, stays: true });
     const worker = await Worker.start(stage, 'S', 'pushOneLimited', leader);
     await world.sleep(100);

@@ -15,7 +15,7 @@ import {
 } from '../clients/jetstream.ts';
 import { DefaultConsume } from '../clients/default-consume.ts';
 import { isolate } from '../faults.ts';
-import { scenario } from '../scenario.ts';
+import { leaderOf, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { Stage } from '../stage.ts';
 import { Worker, WORKER_KINDS, type WorkerKind } from '../workloads/workers.ts';
@@ -24,14 +24,9 @@ import { Worker, WORKER_KINDS, type WorkerKind } from '../workloads/workers.ts';
 const RESUME_MS = 2_000;
 const BACKLOG = 12;
 
-async function leaderOf(stage: Stage): Promise<ServerNode> {
-  const [name] = await stage.eventually('S is settled', () => settledMembers(stage.operator.admin, 'S'));
-  return stage.world.node(name!);
-}
-
 async function moveLeader(stage: Stage, node: ServerNode): Promise<void> {
   await stage.eventually(`${node.name} leads`, async () => {
-    if ((await leaderOf(stage)) === node) return true;
+    if ((await leaderOf(stage, 'S')) === node) return true;
     await api(stage.operator.admin, 'STREAM.LEADER.STEPDOWN.S', { placement: { preferred: node.name } });
     return false;
   });
@@ -112,7 +107,7 @@ for (const [what, [replicas, outage, tier]] of Object.entries(OUTAGES)) {
   scenario(`workers go on at once, and lose no attempt, when ${what}`, { nodes: 3, ...tier }, async (stage) => {
     const { world } = stage;
     await stage.addStream('S', { subjects: ['job'], num_replicas: replicas });
-    const first = await leaderOf(stage);
+    const first = await leaderOf(stage, 'S');
     const [home, third] = world.nodes.filter((node) => node !== first) as [ServerNode, ServerNode];
     const leader = what.includes('own node leads') ? home : first;
     const kinds = Object.keys(WORKER_KINDS) as WorkerKind[];
@@ -144,7 +139,7 @@ for (const [what, [replicas, outage, tier]] of Object.entries(OUTAGES)) {
 async function oneSubscriber(stage: Stage): Promise<Places & { readonly client: Client; readonly got: Delivery[] }> {
   await stage.addStream('S', { subjects: ['job'] });
   await stage.addConsumer('S.C', { deliver_subject: 'to', max_ack_pending: 1, max_deliver: 2 });
-  const leader = await leaderOf(stage);
+  const leader = await leaderOf(stage, 'S');
   const [home, third] = stage.world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
   const client = stage.client('worker', { node: home, stays: true });
   const got: Delivery[] = [];
@@ -188,7 +183,7 @@ scenario('a delivery that a broken link has lost is made again by the same leade
   await world.sleep(70_000);
   mend();
   await world.within(10_000, 'the job arrives', () => got.length > 0);
-  assert.deepEqual([attemptsOf(got), await leaderOf(stage)], [[[1, 1]], leader]);
+  assert.deepEqual([attemptsOf(got), await leaderOf(stage, 'S')], [[[1, 1]], leader]);
 });
 
 scenario(
@@ -278,7 +273,7 @@ for (const reads of ['pull', 'push'] as const) {
       await stage.addStream('S', { subjects: ['job'] });
       const target = reads === 'push' ? { deliver_subject: 'to', deliver_group: 'g' } : {};
       await stage.addConsumer('S.C', { ...target, max_ack_pending: 1, max_deliver: 1 });
-      const leader = await leaderOf(stage);
+      const leader = await leaderOf(stage, 'S');
       const got: Delivery[] = [];
       const clients = world.nodes
         .filter((node) => node !== leader)
@@ -375,7 +370,7 @@ scenario(
     const { world } = stage;
     await stage.addStream('S', { num_replicas: 1 });
     await stage.addStream('T', {});
-    const down = await leaderOf(stage);
+    const down = await leaderOf(stage, 'S');
     const client = stage.client('operator', { node: world.nodes.find((node) => node !== down)!, stays: true });
     down.kill();
     await world.sleep(3_000);
@@ -389,7 +384,7 @@ scenario(
 scenario('an ordered reader gets what a failed leader had recorded, and then lost', { nodes: 3 }, async (stage) => {
   const { world } = stage;
   await stage.addStream('S', { subjects: ['job'] });
-  const leader = await leaderOf(stage);
+  const leader = await leaderOf(stage, 'S');
   const [home, third] = world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
   const reader = await Worker.start(stage, 'S', 'orderedPull', home);
   const publisher = stage.client('publisher', { node: third, stays: true });
@@ -406,7 +401,7 @@ scenario('an ordered reader gets what a failed leader had recorded, and then los
 scenario('workers get jobs from a single replica that has begun again on a new disk', { nodes: 3 }, async (stage) => {
   const { world } = stage;
   await stage.addStream('S', { subjects: ['job'], num_replicas: 1 });
-  const leader = await leaderOf(stage);
+  const leader = await leaderOf(stage, 'S');
   const home = world.nodes.find((node) => node !== leader)!;
   const work = async (): Promise<void> => {
     await stage.healthy();
@@ -427,7 +422,7 @@ scenario('a node that wakes up passes on a waiting message before it ends its re
   const { world } = stage;
   await stage.addStream('S', { subjects: ['job'], num_replicas: 1 });
   await stage.addConsumer('S.c', {});
-  const leader = await leaderOf(stage);
+  const leader = await leaderOf(stage, 'S');
   const home = world.nodes.find((node) => node !== leader)!;
   const [worker, publisher] = [home, leader].map((node) => stage.client('client', { node, stays: true }));
   const fetched = fetch(world, worker!, { consumer: 'S.c', batch: 1, expiresMs: 3_000 });
@@ -448,7 +443,7 @@ scenario(
     const { world } = stage;
     await stage.addStream('S', { subjects: ['job'], num_replicas: 3 });
     await stage.addConsumer('S.c', { ack_policy: 'none' });
-    const leader = await leaderOf(stage);
+    const leader = await leaderOf(stage, 'S');
     const [home, successor] = world.nodes.filter((node) => node !== leader);
     const [worker, publisher] = [home!, leader].map((node) => stage.client('client', { node, stays: true }));
     const fetched = fetch(world, worker!, { consumer: 'S.c', batch: 1, expiresMs: 500 });
@@ -468,7 +463,7 @@ scenario(
   async (stage) => {
     const { world } = stage;
     await stage.addStream('S', { subjects: ['job'] });
-    const leader = await leaderOf(stage);
+    const leader = await leaderOf(stage, 'S');
     const [home, third] = world.nodes.filter((node) => node !== leader) as [ServerNode, ServerNode];
     const publisher = stage.client('publisher', { node: third, stays: true });
     const worker = await Worker.start(stage, 'S', 'fetchOnce', home);
