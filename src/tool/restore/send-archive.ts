@@ -28,8 +28,6 @@ export async function sendArchive(
   chunks: AsyncIterable<Uint8Array>,
   sent: (bytes: number) => void = () => undefined,
 ): Promise<StreamInfo> {
-  // A connection that has closed knows no limit, and fails at the first request.
-  const maxBytes = api.connection.info?.max_payload ?? Infinity;
   const begun = await begin(api, stream, request);
   const send = async (data: Uint8Array | string, timeout: number): Promise<object | undefined> => {
     try {
@@ -45,7 +43,7 @@ export async function sendArchive(
     sent(chunk.length);
   };
   let inFlight: Promise<void>[] = [];
-  for await (const chunk of splitChunks(chunks, maxBytes)) {
+  for await (const chunk of chunks) {
     const sending = sendChunk(chunk);
     // It may fail while the next chunk is being read. The failure is thrown below.
     sending.catch(() => undefined);
@@ -57,13 +55,6 @@ export async function sendArchive(
   await Promise.all(inFlight);
   const sendEnd = (): Promise<object | undefined> => send('', RESTORE_END_TIMEOUT_MS);
   return (await (api.isOurs ? repeatUntilAnswered(sendEnd) : sendEnd())) as StreamInfo;
-}
-
-/** A server joins the chunks again, so they may end anywhere in the archive. */
-async function* splitChunks(chunks: AsyncIterable<Uint8Array>, maxBytes: number): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; at += maxBytes) yield chunk.subarray(at, at + maxBytes);
-  }
 }
 
 /** The hidden stream of a restore that was interrupted keeps the name until the server has given that restore up. */
