@@ -60,9 +60,8 @@ export async function checkCensus(stage: Stage, measure: 'exact' | 'rough'): Pro
     await world.sleep(DEFAULT_EXPIRES_MS);
     aged = census(stage);
   }
-  // An idle node calls its disk now and then, so only calls that follow each other are a leak.
-  await world.sleep(SECOND_LOOK_MS);
-  aged.set(DISK_CALLS, Math.min(aged.get(DISK_CALLS) ?? 0, timersOf(stage).get(DISK_CALLS) ?? 0));
+  // An idle node calls its disk now and then. If that call was part of a loop, the loop has a timer at the second look.
+  if (aged.delete(DISK_CALLS)) await countTimersAgain(stage, aged);
   for (const node of world.nodes) node.beginStop('stop');
   await world.within(RECOVERY_MS, 'all nodes have stopped', () => !world.nodes.some(({ isRunning }) => isRunning));
   for (const node of world.nodes) node.start();
@@ -88,9 +87,14 @@ async function censusAfterUse(stage: Stage): Promise<Map<string, number>> {
   await stage.world.sleep(500);
   const sizes = census(stage);
   // Work that repeats has no timer while it waits for a disk or a peer.
+  await countTimersAgain(stage, sizes);
+  return sizes;
+}
+
+/** Raises the counts in `sizes` to those of the timers a moment later. */
+async function countTimersAgain(stage: Stage, sizes: Map<string, number>): Promise<void> {
   await stage.world.sleep(SECOND_LOOK_MS);
   for (const [place, size] of timersOf(stage)) sizes.set(place, Math.max(size, sizes.get(place) ?? 0));
-  return sizes;
 }
 
 /** The items in each place and the timers of each task. They are summed over all servers, because leaders move. */
