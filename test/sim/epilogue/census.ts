@@ -3,8 +3,11 @@
  * collections. So a new collection is checked until its author has named it here, because it has a bound.
  */
 import { Ledger } from '../../../src/consumer/state/ledger.ts';
+import { SeenIndexes } from '../../../src/kv/index.ts';
+import type { GroupId } from '../../../src/raft/index.ts';
 import { DEFAULT_EXPIRES_MS } from '../clients/default-consume.ts';
 import { api } from '../clients/jetstream.ts';
+import { privateOf } from '../probed.ts';
 import { createStream } from '../scenario.ts';
 import { RECOVERY_MS, type Stage } from '../stage.ts';
 import { objectsOf } from './server-objects.ts';
@@ -21,6 +24,8 @@ const BOUNDED = [
   'Span.layout',
   // by the pending messages: see `checkRedeliveries`
   'RedeliveryQueue.#queued',
+  // by the streams that exist: see `checkDoubts`
+  'SeenIndexes.#doubts',
   // until the next round of balancing
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led DisplacedLeaders.',
   // arrays that are cut only when they are mostly unused
@@ -103,6 +108,7 @@ function census(stage: Stage): Map<string, number> {
   for (const { server } of stage.world.nodes) {
     for (const [object, place] of objectsOf(server!)) {
       if (object instanceof Ledger) checkRedeliveries(stage, object);
+      if (object instanceof SeenIndexes) checkDoubts(stage, object);
       const size =
         object instanceof Map || object instanceof Set ? object.size : Array.isArray(object) && object.length;
       if (size) sizes.set(place, (sizes.get(place) ?? 0) + size);
@@ -115,6 +121,12 @@ function checkRedeliveries({ history }: Stage, { redelivery, state }: Ledger): v
   const denied = [...redelivery.denied].flatMap(({ queue }) => [...queue]);
   for (const seq of [...redelivery.ordinary, ...redelivery.alone, ...denied])
     history.check(state.pending.has(seq), () => `message ${seq} waits for a redelivery, and is not pending`);
+}
+
+function checkDoubts({ history }: Stage, seen: SeenIndexes): void {
+  const isGone = privateOf(seen, '#isGone') as (group: GroupId) => boolean;
+  for (const group of (privateOf(seen, '#doubts') as Map<GroupId, unknown>).keys())
+    history.check(!isGone(group), () => `the index of group ${group} is in doubt, and its stream is gone`);
 }
 
 /** A task without a name is known by its text. */
