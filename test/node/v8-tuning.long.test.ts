@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { tuneV8 } from '../../src/node/v8-tuning.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
 
+const MIB = 1024 * 1024;
+
 test('the young generation may grow only while collections are frequent', () => {
   const runtime = new FakeRuntime();
   const changes: boolean[] = [];
@@ -64,5 +66,5 @@ test('V8 follows its option for the growth of the young generation while it runs
   // While V8 marks the old generation in steps, the young one overflows its size for as long as the marking takes.
   const output = execFileSync(process.execPath, ['--no-incremental-marking', '-e', program], { encoding: 'utf8' });
   const [held, grown] = JSON.parse(output) as [number, number];
-  assert.ok(2 * held <= grown, output);
+  assert.ok(held <= 4 * MIB && grown >= 8 * MIB, output);
 });
