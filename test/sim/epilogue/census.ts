@@ -24,8 +24,8 @@ const BOUNDED = [
   'Span.layout',
   // by the pending messages: see `checkRedeliveries`
   'RedeliveryQueue.#queued',
-  // by the streams that exist: see `checkDoubts`
-  'SeenIndexes.#doubts',
+  // by the streams that exist: see `checkSeenIndexes`
+  'SeenIndexes.#indexes SeenIndexes.#doubts',
   // until the next round of balancing
   'LeaderBalancer.#chosenTerms LeaderBalancer.#led DisplacedLeaders.',
   // arrays that are cut only when they are mostly unused
@@ -108,7 +108,7 @@ function census(stage: Stage): Map<string, number> {
   for (const { server } of stage.world.nodes) {
     for (const [object, place] of objectsOf(server!)) {
       if (object instanceof Ledger) checkRedeliveries(stage, object);
-      if (object instanceof SeenIndexes) checkDoubts(stage, object);
+      if (object instanceof SeenIndexes) checkSeenIndexes(stage, object);
       const size =
         object instanceof Map || object instanceof Set ? object.size : Array.isArray(object) && object.length;
       if (size) sizes.set(place, (sizes.get(place) ?? 0) + size);
@@ -123,10 +123,12 @@ function checkRedeliveries({ history }: Stage, { redelivery, state }: Ledger): v
     history.check(state.pending.has(seq), () => `message ${seq} waits for a redelivery, and is not pending`);
 }
 
-function checkDoubts({ history }: Stage, seen: SeenIndexes): void {
+function checkSeenIndexes({ history }: Stage, seen: SeenIndexes): void {
   const isGone = privateOf(seen, '#isGone') as (group: GroupId) => boolean;
-  for (const group of (privateOf(seen, '#doubts') as Map<GroupId, unknown>).keys())
-    history.check(!isGone(group), () => `the index of group ${group} is in doubt, and its stream is gone`);
+  for (const field of ['#indexes', '#doubts'] as const) {
+    for (const group of (privateOf(seen, field) as Map<GroupId, unknown>).keys())
+      history.check(!isGone(group), () => `SeenIndexes.${field} holds group ${group}, whose stream is gone`);
+  }
 }
 
 /** A task without a name is known by its text. */
