@@ -1,7 +1,7 @@
 /** A leader that wakes from a freeze, and gets the deliveries of its successor before it learns that there is one. */
 import assert from 'node:assert/strict';
 import { outcomeOf } from '../clients/jetstream.ts';
-import { leaderOf, scenario } from '../scenario.ts';
+import { leaderOf, loseFrames, scenario } from '../scenario.ts';
 import { Worker } from '../workloads/workers.ts';
 import type { World } from '../world.ts';
 
@@ -12,17 +12,7 @@ const ACK_WAIT_MS = 30_000;
 let deafNode: string | undefined;
 
 function dropRaftFrames(world: World): void {
-  for (const node of world.nodes) {
-    node.wrapFactories((inner) => ({
-      ...inner,
-      createRaftHost: ({ transport, ...options }) => {
-        const send: typeof transport.send = (to, frame, link) => {
-          if (to !== deafNode) transport.send(to, frame, link);
-        };
-        return inner.createRaftHost({ ...options, transport: { ...transport, send } });
-      },
-    }));
-  }
+  loseFrames(world, ({ to }) => to === deafNode);
 }
 
 // This is a rare case (docs/rare-cases.md). The scenario shows that it costs a repeat, and no job.
