@@ -1,7 +1,7 @@
 /** Declares tests that play one written sequence of events on simulated servers, and has the steps that they share. */
 import assert from 'node:assert/strict';
 import type { RunningNode } from '../../src/node/assembly/planned-stop.ts';
-import type { CheckpointPolicy, RaftFrame } from '../../src/raft/index.ts';
+import type { CheckpointPolicy } from '../../src/raft/index.ts';
 import { test } from '../harness/computing-test.ts';
 import { isInSample } from '../harness/seeds.ts';
 import { addStream, readStream, settledMembers, streamInfo } from './clients/jetstream.ts';
@@ -111,27 +111,6 @@ export async function restartLeader(stage: Stage, stream: string): Promise<void>
     return (await streamInfo(stage.operator.admin, stream))?.cluster?.leader;
   });
   await restart(stage, [stage.world.node(leader)]);
-}
-
-export interface SentFrame {
-  readonly from: string;
-  readonly to: string;
-  readonly frame: RaftFrame;
-}
-
-/** Loses the frames of Raft that `isLost` chooses, while all other traffic arrives. Call it before the nodes start. */
-export function loseFrames(world: World, isLost: (sent: SentFrame) => boolean): void {
-  for (const node of world.nodes) {
-    node.wrapFactories((inner) => ({
-      ...inner,
-      createRaftHost: ({ transport, ...options }) => {
-        const send: typeof transport.send = (to, frame, link) => {
-          if (!isLost({ from: node.name, to, frame })) transport.send(to, frame, link);
-        };
-        return inner.createRaftHost({ ...options, transport: { ...transport, send } });
-      },
-    }));
-  }
 }
 
 /** Returns a list to which the name of each call is added that the node's process makes from now on. */

@@ -2,10 +2,19 @@
  * Loses, duplicates and reorders Raft's frames. The simulated network does none of that within a connection, and breaks
  * links too rarely to show that Raft copes with it.
  */
-import type { RaftTransport } from '../../../src/raft/index.ts';
+import type { RaftFrame, RaftTransport } from '../../../src/raft/index.ts';
 import type { Process } from './process.ts';
 
+export interface SentFrame {
+  /** The IP address of the sender's machine. */
+  readonly fromHost: string;
+  readonly to: string;
+  readonly frame: RaftFrame;
+}
+
 export interface FrameFaults {
+  /** Chooses frames that are lost, whatever the other fields say. */
+  isLost: ((sent: SentFrame) => boolean) | undefined;
   /** The node whose incoming frames are affected. Undefined: all nodes. */
   receiver: string | undefined;
   lossChance: number;
@@ -15,6 +24,7 @@ export interface FrameFaults {
 }
 
 export const NO_FRAME_FAULTS: Readonly<FrameFaults> = {
+  isLost: undefined,
   receiver: undefined,
   lossChance: 0,
   duplicateChance: 0,
@@ -33,6 +43,7 @@ export function withFrameFaults(transport: RaftTransport, faults: FrameFaults, p
   return {
     ...transport,
     send(to, frame, link) {
+      if (faults.isLost?.({ fromHost: process.host, to, frame })) return;
       if (faults.maxDelayMs === 0 || to !== (faults.receiver ?? to)) transport.send(to, frame, link);
       else if (process.random() >= faults.lossChance) {
         sendLater(to, frame, link);

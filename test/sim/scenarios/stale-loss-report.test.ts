@@ -2,16 +2,10 @@
 import assert from 'node:assert/strict';
 import { META_GROUP } from '../../../src/raft/index.ts';
 import { api } from '../clients/jetstream.ts';
-import { createStream, loseFrames, publishAll, scenario, type SentFrame } from '../scenario.ts';
+import type { SentFrame } from '../machine/frame-faults.ts';
+import { createStream, publishAll, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
 import { PublishHistory } from '../workloads/publish-history.ts';
-import type { World } from '../world.ts';
-
-let isLost: (sent: SentFrame) => boolean = () => false;
-
-function prepare(world: World): void {
-  loseFrames(world, (sent) => isLost(sent));
-}
 
 function asksForVotes({ frame }: SentFrame): boolean {
   return (
@@ -25,7 +19,7 @@ function reportsLoss({ frame }: SentFrame): boolean {
 
 scenario(
   "a replica that takes a peer's later pages doesn't begin again while another peer still has the messages",
-  { nodes: 3, prepare, isTestOnly: true },
+  { nodes: 3, inspected: {}, isTestOnly: true },
   async (stage) => {
     const { world, operator } = stage;
     const [leader, survivor, late] = world.nodes as [ServerNode, ServerNode, ServerNode];
@@ -34,11 +28,11 @@ scenario(
     await world.sleep(1000);
 
     // The two others begin again and elect a leader, while `late` hears only the survivor's reports.
-    isLost = (sent) =>
-      (sent.from === survivor.name && asksForVotes(sent)) ||
-      (sent.to === late.name &&
-        late.logged.has('group.beginsAgain') &&
-        !(sent.from === survivor.name && reportsLoss(sent)));
+    world.network.frameFaults.isLost = (sent) => {
+      if (sent.fromHost === survivor.host && asksForVotes(sent)) return true;
+      if (sent.fromHost === survivor.host && reportsLoss(sent)) return false;
+      return sent.to === late.name && late.logged.has('group.beginsAgain');
+    };
     for (const node of world.nodes) node.kill();
     for (const node of world.nodes) node.start();
     await stage.eventually('the survivor begins again', () => survivor.logged.has('group.beginsAgainEmpty'));
@@ -47,7 +41,7 @@ scenario(
 
     leader.kill();
     leader.start();
-    isLost = () => false;
+    world.network.frameFaults.isLost = undefined;
     await stage.eventually('the late replica begins again', () => late.logged.has('group.beginsAgainEmpty'));
     assert.ok(survivor.logged.has('group.dropsMemory'), 'the survivor still has its messages');
     await stage.healthy();
