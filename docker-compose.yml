@@ -2,7 +2,7 @@
 name: millrace
 
 x-node: &node
-  image: millrace:0.12.0
+  image: millrace:0.13.0
   command: ['-c', '/etc/millrace/millrace.conf']
   restart: unless-stopped
   # Time to hand over what the node leads, and to answer its clients.

@@ -168,7 +168,7 @@ spec:
             secretKeyRef:
               key: password
               name: millrace-cluster
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -346,7 +346,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         name: password
         resources:
           limits:

@@ -17,7 +17,6 @@ import type { StreamConfigJson } from '../../src/api/streams/stream-wire.ts';
 
 const LIMITS: StreamConfigLimits = {
   clustered: true,
-  level: 10,
   maxDuplicateWindowMs: 0,
   maxConsumers: -1,
   maxBytesRequired: false,
@@ -48,10 +47,9 @@ function refusal(
   return result.ok ? undefined : [result.error.errCode, result.error.description];
 }
 
-test('schedules and counters may refuse new messages at a limit, once the previous release is gone', () => {
+test('schedules and counters may refuse new messages at a limit', () => {
   for (const feature of [{ allow_msg_schedules: true }, { allow_msg_counter: true }]) {
     assert.equal(refusal({ ...feature, discard: 'new' }), undefined);
-    assert.match(refusal({ ...feature, discard: 'new' }, { level: 9 })![1], /cannot use discard new until the upgrade/);
   }
 });
 

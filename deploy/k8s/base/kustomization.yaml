@@ -14,4 +14,4 @@ configMapGenerator:
     files: [millrace.conf, clients.conf, peers.conf]
 images:
   - name: millrace
-    newTag: 0.12.0
+    newTag: 0.13.0

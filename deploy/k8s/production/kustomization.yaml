@@ -19,4 +19,4 @@ patches:
 # The base's tag does not reach the containers that are added here.
 images:
   - name: millrace
-    newTag: 0.12.0
+    newTag: 0.13.0

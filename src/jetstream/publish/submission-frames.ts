@@ -39,7 +39,7 @@ export interface SubmissionFrame {
   readonly group: GroupId;
   readonly id: number;
   readonly count: number;
-  /** The term in which the sender knew the receiver as leader. Undefined below `LEVEL_OF.submissionTerms`. */
+  /** The term in which the sender knew the receiver as leader. A node of 0.12.0 sends none while it is at level 9. */
   readonly term: number | undefined;
   readonly batchReplies: readonly BatchReply[];
   /** Points into the frame's buffer. */

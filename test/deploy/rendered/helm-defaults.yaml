@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -74,9 +74,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
 ---
 # Source: millrace/templates/access.yaml
 apiVersion: v1
@@ -88,9 +88,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/resource-policy: keep
 type: Opaque
@@ -137,8 +137,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-config
   namespace: queues
 
@@ -153,9 +153,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
 rules:
   - { apiGroups: [''], resources: [secrets], resourceNames: [millrace-cluster], verbs: [get, patch] }
 ---
@@ -169,9 +169,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: millrace-passwords }
 subjects: [{ kind: ServiceAccount, name: millrace-passwords, namespace: "queues" }]
 ---
@@ -184,8 +184,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -218,8 +218,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -243,8 +243,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -267,8 +267,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -291,7 +291,7 @@ spec:
             secretKeyRef:
               key: password
               name: millrace-cluster
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -353,7 +353,7 @@ spec:
         - /app/image/reload-on-change
         - /var/run/nats/nats.pid
         - /etc/nats-config
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         name: reloader
         resources:
           limits:
@@ -432,9 +432,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     argocd.argoproj.io/hook: Sync
 spec:
@@ -446,9 +446,9 @@ spec:
         app.kubernetes.io/name: millrace
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/component: passwords
-        app.kubernetes.io/version: "0.12.0"
+        app.kubernetes.io/version: "0.13.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: millrace-0.12.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       restartPolicy: OnFailure
       serviceAccountName: millrace-passwords
@@ -464,7 +464,7 @@ spec:
       containers:
         - name: passwords
           
-          image: millrace:0.12.0
+          image: millrace:0.13.0
           command: ["node","/app/image/add-passwords.mjs","queues","millrace-cluster","password"]
           resources:
             requests: { cpu: 50m, memory: 64Mi }
@@ -484,9 +484,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -505,7 +505,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.12.0
+      image: millrace:0.13.0
       command:
         - sh
         - -exc

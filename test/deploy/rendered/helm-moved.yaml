@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -56,8 +56,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -78,8 +78,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-box
   namespace: queues
@@ -95,8 +95,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -111,8 +111,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-box-contexts
   namespace: queues
@@ -143,8 +143,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-box-contents
   namespace: queues
@@ -229,8 +229,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-config
   namespace: queues
@@ -246,9 +246,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   annotations:
     helm.sh/resource-policy: keep
@@ -266,8 +266,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-headless
   namespace: queues
@@ -313,8 +313,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -355,8 +355,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-box
   namespace: queues
@@ -374,8 +374,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: nats
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
         team: queues
     spec:
       containers:
@@ -468,8 +468,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -493,8 +493,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: nats
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
         team: queues
     spec:
       automountServiceAccountToken: false
@@ -538,7 +538,7 @@ spec:
           value: tls://localhost:4333
         - name: NATS_CA
           value: /etc/nats-ca-cert/roots.pem
-        image: registry.example.org/millrace:0.12.0
+        image: registry.example.org/millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -616,7 +616,7 @@ spec:
         - /etc/nats-certs/nats
         - /etc/nats-certs/cluster
         - /etc/nats-ca-cert
-        image: registry.example.org/millrace:0.12.0
+        image: registry.example.org/millrace:0.13.0
         name: reloader
         resources:
           limits:
@@ -721,9 +721,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   annotations:
     argocd.argoproj.io/hook: Sync
@@ -736,9 +736,9 @@ spec:
         app.kubernetes.io/name: nats
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/component: bind
-        app.kubernetes.io/version: "0.12.0"
+        app.kubernetes.io/version: "0.13.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: millrace-0.12.0
+        helm.sh/chart: millrace-0.13.0
         team: queues
     spec:
       restartPolicy: OnFailure
@@ -764,7 +764,7 @@ spec:
       containers:
         - name: bind
           
-          image: registry.example.org/millrace:0.12.0
+          image: registry.example.org/millrace:0.13.0
           command: [ls, /backup]
           resources:
             requests: { cpu: 50m, memory: 64Mi }
@@ -789,8 +789,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-backup
   namespace: queues
@@ -806,8 +806,8 @@ spec:
             app.kubernetes.io/instance: millrace
             app.kubernetes.io/managed-by: Helm
             app.kubernetes.io/name: nats
-            app.kubernetes.io/version: 0.12.0
-            helm.sh/chart: millrace-0.12.0
+            app.kubernetes.io/version: 0.13.0
+            helm.sh/chart: millrace-0.13.0
             team: queues
         spec:
           automountServiceAccountToken: false
@@ -837,7 +837,7 @@ spec:
                   optional: true
             - name: MILLRACE_LOGINS
               value: '{"system":{"password_env":"LOGIN_0_PASSWORD","user":"admin"}}'
-            image: registry.example.org/millrace:0.12.0
+            image: registry.example.org/millrace:0.13.0
             name: backup
             resources:
               limits:
@@ -898,8 +898,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats-ws
   namespace: queues
@@ -926,8 +926,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: nats
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   name: millrace-nats
   namespace: queues
@@ -952,9 +952,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
@@ -984,9 +984,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: shrink-guard
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   annotations: { argocd.argoproj.io/sync-options: PruneLast=true }
 spec:
@@ -1003,9 +1003,9 @@ metadata:
     app.kubernetes.io/name: nats
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
     team: queues
   annotations:
     helm.sh/hook: test
@@ -1034,7 +1034,7 @@ spec:
   containers:
     - name: test
       
-      image: registry.example.org/millrace:0.12.0
+      image: registry.example.org/millrace:0.13.0
       command:
         - sh
         - -exc

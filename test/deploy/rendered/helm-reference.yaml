@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -54,8 +54,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -75,8 +75,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-box-contexts
   namespace: queues
 stringData:
@@ -160,8 +160,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-config
   namespace: queues
 
@@ -184,8 +184,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -226,8 +226,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -260,8 +260,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-box
   namespace: queues
 spec:
@@ -278,8 +278,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -343,8 +343,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -367,7 +367,7 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        helm.sh/chart: millrace-0.12.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -567,8 +567,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-ws
   namespace: queues
 spec:
@@ -595,9 +595,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation

@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue
   namespace: queues
 spec:
@@ -31,8 +31,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue
   namespace: queues
 
@@ -75,8 +75,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue-config
   namespace: queues
 
@@ -90,8 +90,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue-headless
   namespace: queues
 spec:
@@ -120,8 +120,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue
   namespace: queues
 spec:
@@ -145,8 +145,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: queue
   namespace: queues
 spec:
@@ -169,8 +169,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -188,7 +188,7 @@ spec:
           value: admin
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /var/run/nats/system-password
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -307,9 +307,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -328,7 +328,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.12.0
+      image: millrace:0.13.0
       command:
         - sh
         - -exc

@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -52,8 +52,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -120,8 +120,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-config
   namespace: queues
 
@@ -136,9 +136,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Delete=false,Prune=false
@@ -155,8 +155,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-headless
   namespace: queues
 spec:
@@ -189,8 +189,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -214,8 +214,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace
   namespace: queues
 spec:
@@ -238,8 +238,8 @@ spec:
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: millrace
-        app.kubernetes.io/version: 0.12.0
-        helm.sh/chart: millrace-0.12.0
+        app.kubernetes.io/version: 0.13.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       automountServiceAccountToken: false
       containers:
@@ -278,7 +278,7 @@ spec:
           value: admin
         - name: NATS_PASSWORD
           value: $(ADMIN_SECRET)
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -340,7 +340,7 @@ spec:
         - /app/image/reload-on-change
         - /var/run/nats/nats.pid
         - /etc/nats-config
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         name: reloader
         resources:
           limits:
@@ -420,9 +420,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: nats
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     argocd.argoproj.io/hook: Sync
 spec:
@@ -434,9 +434,9 @@ spec:
         app.kubernetes.io/name: millrace
         app.kubernetes.io/instance: millrace
         app.kubernetes.io/component: bind
-        app.kubernetes.io/version: "0.12.0"
+        app.kubernetes.io/version: "0.13.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: millrace-0.12.0
+        helm.sh/chart: millrace-0.13.0
     spec:
       restartPolicy: OnFailure
       automountServiceAccountToken: false
@@ -452,7 +452,7 @@ spec:
       containers:
         - name: bind
           
-          image: millrace:0.12.0
+          image: millrace:0.13.0
           command: [ls, /backup]
           resources:
             requests: { cpu: 50m, memory: 64Mi }
@@ -477,8 +477,8 @@ metadata:
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: millrace
-    app.kubernetes.io/version: 0.12.0
-    helm.sh/chart: millrace-0.12.0
+    app.kubernetes.io/version: 0.13.0
+    helm.sh/chart: millrace-0.13.0
   name: millrace-backup
   namespace: queues
 spec:
@@ -493,8 +493,8 @@ spec:
             app.kubernetes.io/instance: millrace
             app.kubernetes.io/managed-by: Helm
             app.kubernetes.io/name: millrace
-            app.kubernetes.io/version: 0.12.0
-            helm.sh/chart: millrace-0.12.0
+            app.kubernetes.io/version: 0.13.0
+            helm.sh/chart: millrace-0.13.0
         spec:
           automountServiceAccountToken: false
           containers:
@@ -539,7 +539,7 @@ spec:
             - secretRef:
                 name: millrace-upload
                 optional: true
-            image: millrace:0.12.0
+            image: millrace:0.13.0
             name: backup
             resources:
               limits:
@@ -587,9 +587,9 @@ metadata:
     app.kubernetes.io/name: millrace
     app.kubernetes.io/instance: millrace
     app.kubernetes.io/component: test
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: millrace-0.12.0
+    helm.sh/chart: millrace-0.13.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
@@ -608,7 +608,7 @@ spec:
   containers:
     - name: test
       
-      image: millrace:0.12.0
+      image: millrace:0.13.0
       command:
         - sh
         - -exc

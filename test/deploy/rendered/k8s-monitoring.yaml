@@ -189,7 +189,7 @@ spec:
               optional: true
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /run/millrace/system-password
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:
@@ -253,7 +253,7 @@ spec:
         - /app/image/reload-on-change
         - /run/millrace/millrace.pid
         - /etc/millrace-tls
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         name: reloader
         resources:
           limits:
@@ -368,7 +368,7 @@ spec:
             - name: MILLRACE_LOGINS
               value: '{ "system": { "user": "admin", "password_env": "ADMIN_PASSWORD"
                 } }'
-            image: millrace:0.12.0
+            image: millrace:0.13.0
             name: backup
             resources:
               limits:

@@ -102,7 +102,7 @@ spec:
               optional: true
         - name: MILLRACE_SYSTEM_PASSWORD_FILE
           value: /run/millrace/system-password
-        image: millrace:0.12.0
+        image: millrace:0.13.0
         lifecycle:
           preStop:
             exec:

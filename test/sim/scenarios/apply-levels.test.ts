@@ -162,7 +162,7 @@ upgrade('a removed node does not hold the level, and is refused until it is upgr
   await stage.eventually('n3 is removed', () => api(stage.operator.system, 'SERVER.REMOVE', { peer: removed.name }));
   await expectLevel(stage, first, NEW);
   removed.start();
-  await day.healthSays(removed, /n3 advertises version \S+, which is too old.* the cluster has reached level 10/);
+  await day.healthSays(removed, /n3 advertises version \S+, which is too old.* the cluster has reached level 11/);
   await day.fill('S', 5, stage.client('admin', { node: first, stays: true }));
   played.switch(removed, 'new');
   await expectLevel(stage, removed, NEW);
