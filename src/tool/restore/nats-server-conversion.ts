@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { ConsumerConfig, StreamInfo } from '@nats-io/jetstream';
-import { activeIn } from '../../base/api/setting-keys.ts';
+import { activeIn, type JobFeature, type StreamFeature } from '../../base/api/setting-keys.ts';
 import type { ApiClient } from '../connection/index.ts';
 import { AdvisedError, apiCode, STREAM_NOT_FOUND, ToolError } from '../failure.ts';
 import { doneThrough, encodeArchive, encodeFileStore, isUnreadable } from '../backup/archive-content.ts';
@@ -19,7 +19,7 @@ import type { StreamDocument } from '../streams/stream-config.ts';
 const METADATA_SINCE = 10;
 const ARCHIVE_SINCE = 15;
 
-/** Describes how `nats-server` behaves without each `millrace.` feature. */
+/** Describes how `nats-server` behaves without each `millrace.` feature. A newer backup may name others. */
 const WITHOUT: Readonly<Record<string, string>> = {
   order_by: 'jobs with one key run at the same time, unless you set max_ack_pending to 1',
   dead_letter: 'a job that fails for the last time, is terminated or expires leaves no dead letter',
@@ -31,7 +31,7 @@ const WITHOUT: Readonly<Record<string, string>> = {
   accept_dead_letters: 'its dead letters stay as plain messages, and no new ones arrive',
   follow_new_origin: 'recreate the mirror if its origin is created again',
   reads: 'allow_direct is turned off, so that only the leader answers',
-};
+} satisfies Record<JobFeature | StreamFeature, string>;
 
 /** A field, the minor version that brought it, and what an older server does without it. */
 type LaterField = readonly [field: string, since: number, loss: 'harmless' | 'noted' | 'refused'];
