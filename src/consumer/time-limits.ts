@@ -12,7 +12,7 @@ import {
   SHORT_POLL_MS,
   SLOW_NODE_ANSWER_MS,
 } from '../base/time-limits.ts';
-import { DAY_MS, MINUTE_MS, US_PER_MS } from '../base/time/units.ts';
+import { DAY_MS, MINUTE_MS } from '../base/time/units.ts';
 
 // Defaults and bounds of a consumer's configuration
 
@@ -129,11 +129,6 @@ export const ARRIVAL_HOLD_MS = FAILOVER_MS / 2;
 export const ARRIVAL_WAIT_MS = LEADERLESS_MS;
 /** A message that permissions have kept from a reader is offered to that reader again after this time. */
 export const DENIAL_MEMORY_MS = 5000;
-
-// Dropped messages
-
-/** The log has one line for each episode of dropped messages, which ends after this time without any. */
-export const DROP_EPISODE_US = 15 * MINUTE_MS * US_PER_MS;
 
 // Dead letters
 

@@ -9,6 +9,7 @@ import type { ConsumerInspection, ConsumerProgress, DroppedMessages } from '../c
 import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../server/index.ts';
 import type { StreamSummary } from '../jetstream/index.ts';
+import type { StreamDrops } from '../stream/index.ts';
 import type { ConnectionFacts } from './connection-facts.ts';
 
 export interface LoadSources {
@@ -128,6 +129,8 @@ export interface ReplicaLoad extends StreamSummary {
   readonly maxMessages: number;
   /** Whether a full stream refuses messages instead of removing old ones. */
   readonly refusesWhenFull: boolean;
+  /** Lost work that no consumer counts. Undefined if there is none, or this server doesn't lead the stream. */
+  readonly dropped?: (StreamDrops & { readonly secondsAgo: number }) | undefined;
   /** The other replicas. Only the leader knows them; empty on other servers. */
   readonly followers: readonly FollowerLoad[];
   /** Origins of a mirror or of a stream with sources. Only the leader knows them; empty on other servers. */

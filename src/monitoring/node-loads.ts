@@ -181,6 +181,7 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
   const { assignment, instance, consumers } = local;
   const { status, config } = instance;
   const leads = status.role === 'leader';
+  const dropped = leads ? instance.dropped : undefined;
   // Spreading the summary would take longer than everything else here.
   return Object.assign(summaryOf(local), {
     groupName: assignment.groupName,
@@ -190,6 +191,7 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     problem: replicaProblem(cluster, status),
     maxMessages: Math.max(0, config.maxMsgs),
     refusesWhenFull: config.discard === 'new',
+    dropped: dropped && { ...dropped, secondsAgo: secondsBetween(dropped.lastUs, instance.runtime.wallUs()) },
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
     consumers: () => consumerLoads(node, local, consumers.led()),
@@ -200,6 +202,10 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     info: () => streamDocument(node, local),
     consumerDocuments: () => consumerDocuments(node, local),
   });
+}
+
+function secondsBetween(timeUs: number, nowUs: number): number {
+  return Math.max(0, Math.floor((nowUs - timeUs) / 1e6));
 }
 
 function* consumerLoads(
@@ -275,7 +281,7 @@ function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: bo
   // The broker has a consumer for each device, and most of those may sleep with messages that wait.
   const hasAges = isLasting && !isOfBroker && info.numPending + info.numAckPending > 0;
   const ages = hasAges ? consumers.ages(info.name) : undefined;
-  const secondsSince = (timeUs: number): number => Math.max(0, Math.floor((nowUs - timeUs) / 1e6));
+  const secondsSince = (timeUs: number): number => secondsBetween(timeUs, nowUs);
   return {
     name: info.name,
     createdUs: info.createdUs,

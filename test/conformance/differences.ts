@@ -65,7 +65,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Streams',
-    what: 'A stream with schedules or counters may have `discard: new`. A schedule that finds no capacity waits.',
+    what: 'A stream with schedules or counters may have `discard: new`. A schedule that finds no capacity waits, and one that `max_age` would end is refused.',
     why: '`nats-server` refuses that, so a limit there drops jobs or counters. Nor does it restore such a stream.',
   },
   {

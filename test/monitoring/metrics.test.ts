@@ -58,6 +58,7 @@ const everything = sources({
           maxBytes: 1000,
           maxMessages: 10,
           refusesWhenFull: true,
+          dropped: { count: 3, schedules: 1, cause: 'age', lastUs: 1 as TimestampUs, secondsAgo: 60 },
           followers: [
             { name: 'n2', isOffline: false, keepsUp: true, lag: 1 },
             { name: 'n3', isOffline: true, keepsUp: false, lag: 40 },

@@ -11,7 +11,7 @@ import { msToNanos } from '../../base/time/go-duration.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupStatus, PeerStatus } from '../../raft/index.ts';
 import type { OriginInfo } from '../../sourcing/index.ts';
-import { streamSettingsOf, type StreamConfig } from '../../stream/index.ts';
+import { streamSettingsOf, type StreamConfig, type StreamDrops } from '../../stream/index.ts';
 import type { ApiBackend, ApiStream } from '../backend.ts';
 import { dynamicMetadata, streamConfigJson, streamStateJson } from './stream-wire.ts';
 import type { StateDetails } from './stream-wire.ts';
@@ -29,6 +29,7 @@ export function streamInfoJson(
   state = local.stream.state(),
 ): object {
   const { stream } = local;
+  const { dropped } = stream;
   return {
     config: streamConfigJson(stream.config, dynamicMetadata(streamSettingsOf(stream.config), backend.serverVersion)),
     created: formatRfc3339(assignment.createdUs),
@@ -36,8 +37,13 @@ export function streamInfoJson(
     domain: backend.domain || undefined,
     cluster: clusterInfoJson(backend, assignment, { status: stream.status, leaderSinceUs: local.leaderSinceUs }),
     ...originsJson(local),
+    millrace: dropped && { dropped: droppedJson(dropped) },
     ts: formatRfc3339(backend.runtime.wallUs()),
   };
+}
+
+function droppedJson({ count, schedules, cause, lastUs }: StreamDrops): object {
+  return { count, schedules, cause, last: formatRfc3339(lastUs) };
 }
 
 /** Returns the configuration of a stream in the catalogue. Only the API stores it there, so it always has this type. */

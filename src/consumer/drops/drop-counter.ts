@@ -18,6 +18,7 @@ import { type Drop, withDrop } from './drop-corrections.ts';
 
 /** The effort for one consumer, so that a removal of single messages pauses in time if there are many. */
 const COUNT_EFFORT = 8;
+const NO_SUBJECT = Buffer.alloc(0);
 
 type Subjects = Pick<StreamIndex, 'subjectIdOf' | 'subjectMatches' | 'subjectOf'>;
 type Seqs = readonly number[];
@@ -29,10 +30,14 @@ export class DropCounter implements DropListener {
   /** The messages since the last `settle`: all of them, and by the filtered consumers that they match. */
   #seqs: number[] = [];
   readonly #matching = new Map<readonly Registration[], number[]>();
+  /** The jobs among them that no durable consumer with a matching filter has, or has yet to reach. */
+  #unclaimed: number[] = [];
   /** Every durable consumer has finished the messages below this sequence. Undefined after `settle`. */
   #finishedBelow: number | undefined;
   /** The durable consumers with filters, each with its messages. Undefined if there are too many to ask each. */
   #few: { readonly registration: Registration; readonly matching: number[] }[] | undefined;
+  /** The argument of `#claims`, which thus needs no closure for each message. */
+  #askedSeq = 0;
   #cause: DropCause = 'age';
   #atUs = 0 as TimestampUs;
 
@@ -42,7 +47,8 @@ export class DropCounter implements DropListener {
     this.#onDrop = onDrop;
   }
 
-  add(seq: Seq, cause: DropCause, atUs: TimestampUs): void {
+  add(seq: Seq, cause: DropCause, atUs: TimestampUs, isJob: boolean): void {
+    if (isJob && !this.#isClaimed(seq)) this.#unclaimed.push(seq);
     if (seq < (this.#finishedBelow ??= this.#begin())) return;
     this.#seqs.push(seq);
     this.#cause = cause;
@@ -55,6 +61,16 @@ export class DropCounter implements DropListener {
     }
   }
 
+  #isClaimed(seq: Seq): boolean {
+    const { index } = this.#registry;
+    const subject = index.hasFilters ? this.#stream.subjectOf(seq)! : NO_SUBJECT;
+    this.#askedSeq = seq;
+    return index.some(subject, 0, subject.length, this.#claims);
+  }
+
+  readonly #claims = ({ replicated }: Registration): boolean =>
+    isDurable(replicated) && (this.#askedSeq > replicated.deliveredStreamSeq || replicated.tracks(this.#askedSeq));
+
   #matchInIndex(seq: Seq): void {
     const { index } = this.#registry;
     const subject = index.hasFilters ? this.#stream.subjectOf(seq) : undefined;
@@ -63,17 +79,30 @@ export class DropCounter implements DropListener {
     if (wanting.length > 0) this.#matching.getOrInsertComputed(wanting, newList).push(seq);
   }
 
-  settle(): void {
+  settle(): number {
     const seqs = this.#seqs;
     if (seqs.length > 0) {
       for (const [registration, matching] of this.#affected(seqs)) this.#count(registration, seqs, matching);
     }
+    const unclaimed = this.#unclaimed.length > 0 ? this.#untracked(this.#unclaimed).length : 0;
     this.forget();
+    return unclaimed;
+  }
+
+  /** A consumer keeps the jobs that it has delivered, even if its filter has changed since. */
+  #untracked(seqs: Seqs): Seqs {
+    let rest = seqs;
+    for (const { replicated } of this.#registry.tracking) {
+      if (isDurable(replicated) && replicated.tracksBelow(seqs.at(-1)! + 1))
+        rest = rest.filter((seq) => !replicated.tracks(seq));
+    }
+    return rest;
   }
 
   /** Call it when the state is replaced, which may happen in the middle of an entry. */
   forget(): void {
     this.#finishedBelow = this.#few = undefined;
+    if (this.#unclaimed.length > 0) this.#unclaimed = [];
     if (this.#seqs.length === 0) return;
     this.#seqs = [];
     this.#matching.clear();

@@ -54,6 +54,14 @@ export const STREAM_FAMILIES: readonly Family[] = [
       'Share of its limits that the stream has used; only if it refuses messages at 1 (discard: new).',
       fullness,
     ],
+    millrace_stream_dropped_messages_total: [
+      'Schedules, and jobs without a durable consumer, that a limit, an age or a rollup removed; only if there are any.',
+      ({ dropped }) => dropped?.count,
+    ],
+    millrace_stream_since_drop_seconds: [
+      'Time since the latest of those messages was removed.',
+      ({ dropped }) => dropped?.secondsAgo,
+    ],
   }),
   ...perRow([...LABELS, 'kind', 'origin', 'origin_api'], origins, {
     millrace_stream_origin_lag_messages: [

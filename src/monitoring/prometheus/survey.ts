@@ -274,11 +274,13 @@ function consumerBytes(labels: Labels, load: ConsumerLoad): number {
 function streamBytes(labels: Labels, replica: ReplicaLoad): number {
   const { maxBytes, maxMessages, refusesWhenFull, followers, origins } = replica;
   const limits = Math.sign(maxBytes) + Math.sign(maxMessages) + Number(refusesWhenFull);
+  const drops = replica.dropped ? SERIES_FOR_DROPS : 0;
   const troubled = followers.filter(isTroubled).length;
   const origin = Math.min(origins.length, MAX_ORIGINS);
   const names = origins.reduce((max, { name, api }) => Math.max(max, Buffer.byteLength(name + api)), 0);
   return (
-    seriesBytes(labels, SERIES_PER_STREAM + limits + 2 * troubled + 3 * origin) + origin * (ORIGIN_BYTES + 3 * names)
+    seriesBytes(labels, SERIES_PER_STREAM + limits + drops + 2 * troubled + 3 * origin) +
+    origin * (ORIGIN_BYTES + 3 * names)
   );
 }
 

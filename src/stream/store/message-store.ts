@@ -307,6 +307,11 @@ export class MessageStore implements StoreView {
     return this.#valueOf(seq, 'times') ?? 0;
   }
 
+  /** Time to live of a live message, as expiry/message-ttl.ts encodes it. */
+  ttlOf(seq: number): number {
+    return this.#valueOf(seq, 'ttls') ?? 0;
+  }
+
   /** Subject id of a live message; -1 if it doesn't exist. */
   subjectOf(seq: number): number {
     return this.#valueOf(seq, 'subjects') ?? -1;
@@ -366,7 +371,7 @@ export class MessageStore implements StoreView {
     return 0;
   }
 
-  #valueOf(seq: number, column: 'times' | 'subjects' | 'sizes' | 'entries'): number | undefined {
+  #valueOf(seq: number, column: 'times' | 'subjects' | 'sizes' | 'entries' | 'ttls'): number | undefined {
     const block = this.table.from(seq);
     const slot = block?.slotOf(seq) ?? -1;
     return slot < 0 ? undefined : block!.columns[column][slot];

@@ -1,5 +1,6 @@
 /** Reports the messages that limits have removed before a consumer finished them, and warns of queues that allow that. */
-import type { ConsumerInfo, StreamConfig } from '@nats-io/jetstream';
+import type { ConsumerInfo, StreamConfig, StreamInfo } from '@nats-io/jetstream';
+import { formatCountOf } from '../../base/text/quantity-text.ts';
 import { settingInForce } from '../streams/settings.ts';
 import { RECENT_DROP_MS } from '../time-limits.ts';
 import { formatAge, formatCount } from '../units.ts';
@@ -12,16 +13,24 @@ interface Dropped {
 
 interface WithDrops {
   readonly ts?: string;
-  readonly millrace?: { readonly dropped?: { readonly count: number; readonly cause: string; readonly last: string } };
+  readonly millrace?: {
+    readonly dropped?: {
+      readonly count: number;
+      readonly schedules?: number;
+      readonly cause: string;
+      readonly last: string;
+    };
+  };
 }
 
 /** Undefined if there are none, or the server doesn't count them. */
-export function droppedOf(info: Omit<ConsumerInfo, 'config'>): Dropped | undefined {
+export function droppedOf(info: Omit<ConsumerInfo, 'config'> | StreamInfo): Dropped | undefined {
   const { millrace, ts } = info as WithDrops;
   if (millrace?.dropped === undefined) return undefined;
-  const { count, cause, last } = millrace.dropped;
+  const { count, schedules = 0, cause, last } = millrace.dropped;
   const agoMs = Math.max(0, Date.parse(ts ?? last) - Date.parse(last));
-  const text = `${formatCount(count)}, the last ${formatAge(agoMs)} ago by ${cause}`;
+  const part = schedules > 0 ? ` (${formatCountOf(schedules, 'schedule')})` : '';
+  const text = `${formatCount(count)}${part}, the last ${formatAge(agoMs)} ago by ${cause}`;
   return { text, isRecent: agoMs < RECENT_DROP_MS };
 }
 

@@ -1,13 +1,13 @@
 /** The options of `pub` for publishing to streams. Each becomes a header of the message. */
 import { UsageError } from '../failure.ts';
-import { duration, integer, nonEmpty, text, type Input } from '../parameters/index.ts';
+import { duration, integer, lifetime, nonEmpty, text, type Input } from '../parameters/index.ts';
 import { formatGoDuration, parseFutureTime } from '../units.ts';
 
 const subject = { placeholder: 'SUBJECT' } as const;
 
 export const STORE_OPTIONS = {
   msgId: nonEmpty(text('Id for deduplication: the stream stores only one message with it', { placeholder: 'NAME' })),
-  ttl: duration('Remove the message after this time'),
+  ttl: lifetime('Remove the message after this time; "never" exempts it from the --max-age of its stream'),
   expectStream: nonEmpty(text('Store it only if this is the stream', { placeholder: 'STREAM' })),
   expectLastSequence: integer('Store it only if this is the last sequence of the stream'),
   expectLastSubjectSequence: integer('Store it only if this is the last sequence of its subject; 0 if it has none'),
@@ -68,6 +68,7 @@ function present(pairs: readonly (readonly [string, string | undefined])[]): Hea
 }
 
 function ttlText(milliseconds: number | undefined): string | undefined {
+  if (milliseconds === Infinity) return 'never';
   return milliseconds === undefined ? undefined : formatGoDuration(milliseconds);
 }
 

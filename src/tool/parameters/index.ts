@@ -23,4 +23,4 @@ export {
   type Parameter,
   type Parameters,
 } from './parameter.ts';
-export { bytes, count, duration, integer, interval, limit, parseInteger, time } from './quantities.ts';
+export { bytes, count, duration, integer, interval, lifetime, limit, parseInteger, time } from './quantities.ts';

@@ -38,6 +38,11 @@ export function duration(help: string, looks: Looks = {}): Parameter<number | un
   return single(help, looks, 'DURATION', parseDuration);
 }
 
+/** Like `duration`, but `never` is Infinity. */
+export function lifetime(help: string): Parameter<number | undefined> {
+  return single(help, {}, 'DURATION', (value) => (value === 'never' ? Infinity : parseDuration(value)));
+}
+
 /** Like `duration`, but a number without unit is seconds, as in `nats top --delay 1`. */
 export function interval(help: string, looks: Looks = {}): Parameter<number | undefined> {
   return single(help, looks, 'DURATION', (value) => parseDuration(/^\d+$/.test(value) ? `${value}s` : value));

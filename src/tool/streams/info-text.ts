@@ -1,6 +1,7 @@
 /** Formats the output of `stream info`. */
 import { describeCopy } from '../../base/api/copy-progress.ts';
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
+import { droppedOf } from '../consumers/dropped.ts';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
 import { identityOf } from './closed-stream.ts';
@@ -14,7 +15,7 @@ export function streamText(info: StreamInfo, output: Output): string {
     { title: 'Options', facts: [...options(config), ...settings(config)] },
     { title: 'Origins', facts: origins(info) },
     { title: 'Cluster', facts: clusterFacts(info.cluster) },
-    { title: 'State', facts: stateFacts(info) },
+    { title: 'State', facts: [...stateFacts(info), ['Dropped unfinished', droppedOf(info)?.text]] },
     { title: 'Metadata', facts: metadataFacts(config.metadata) },
   ]);
 }
