@@ -63,16 +63,19 @@ if ! rclone serve --help 2>/dev/null | grep '^ *s3 ' >/dev/null; then
 fi
 rclone version | sed -n 1p
 
-reader=$(dirname "$0")/../test/conformance/libraries/reader.go
-if [[ ! $tools/go-reader -nt $reader ]]; then
-  advice='Build test/conformance/libraries/reader.go yourself, as .peer/go-reader.'
+sources=$(dirname "$0")/../test/conformance/libraries
+if [[ ! $tools/go-reader -nt $sources/reader.go || ! $tools/go-roles -nt $sources/roles.go ]]; then
+  advice='Build each test/conformance/libraries/NAME.go yourself, as .peer/go-NAME.'
   mkdir -p "$work/gopath"
   for package in golang-github-{nats-io-{go-nats,nkeys,nuid},klauspost-compress}-dev golang-golang-x-{crypto,sys}-dev; do
     extract "$package" "$advice"
     cp -r "$work/unstable/$package/usr/share/gocode/src" "$work/gopath"
   done
   micromamba create --yes --quiet --channel conda-forge --prefix "$work/go" go-nocgo || fail Go "$advice"
-  GO111MODULE=off CGO_ENABLED=0 GOPATH=$work/gopath GOCACHE=$work/gocache "$work/go/bin/go" build -o "$tools/go-reader" "$reader"
+  for name in reader roles; do
+    GO111MODULE=off CGO_ENABLED=0 GOPATH=$work/gopath GOCACHE=$work/gocache \
+      "$work/go/bin/go" build -o "$tools/go-$name" "$sources/$name.go"
+  done
 fi
 
 if ! PYTHONPATH=$tools/python python3 -c 'import nats' 2>/dev/null; then

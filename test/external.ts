@@ -27,6 +27,7 @@ const OLD_PEER = process.env['OLD_PEER'] ?? join(TOOLS, 'nats-server-old');
 /** Files with tests that `npm test` skips without the reference server, a browser, or another project's tool or client. */
 const NEEDING_TOOLS = [
   'conformance/libraries',
+  'conformance/roles',
   'conformance/ways-in',
   'deploy/upload',
   'differential/',

@@ -1,18 +1,9 @@
 /** The `auth` commands that create an operator, accounts and users. */
 import { command } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import {
-  argument,
-  bytes,
-  duration,
-  limit,
-  list,
-  nameArgument,
-  nonEmpty,
-  text,
-  withDefault,
-} from '../parameters/index.ts';
+import { argument, bytes, duration, limit, nameArgument, nonEmpty, text, withDefault } from '../parameters/index.ts';
 import { OperatorFiles, SYSTEM_ACCOUNT, type SigningIdentity } from './operator-files.ts';
+import { permissionsOf, USER_RIGHTS } from './permissions.ts';
 
 const DIRECTORY = nonEmpty(argument('DIRECTORY', 'Directory with the operator, its accounts and credentials'));
 const ACCOUNT = nameArgument('ACCOUNT', 'Name of the account');
@@ -121,32 +112,28 @@ export const ADD_ACCOUNT = command({
   },
 });
 
-const subject = { placeholder: 'SUBJECT' } as const;
-
 export const ADD_USER = command({
   summary: 'Create a user and its credentials file',
-  details: 'Servers accept it without a reload. Without permissions the user may do everything in its account.',
+  details:
+    'Servers accept it without a reload. Without roles or rules the user may do everything in its account. The help of "auth permissions" explains roles.',
   parameters: {
     directory: DIRECTORY,
     account: ACCOUNT,
-    name: nameArgument('USER', 'Name of the user'),
-    allowPub: nonEmpty(list('Subjects that it may publish to', subject)),
-    allowSub: nonEmpty(list('Subjects that it may listen on', subject)),
-    denyPub: nonEmpty(list('Subjects that it may not publish to', subject)),
-    denySub: nonEmpty(list('Subjects that it may not listen on', subject)),
+    ...USER_RIGHTS,
     expires: duration('How long the credentials are valid (default: unlimited)'),
   },
-  examples: ['auth user ./auth SHOP anna', 'auth user ./auth SHOP mail --allow-sub "orders.>" --expires 90d'],
-  run: async ({ directory, account, name, allowPub, allowSub, denyPub, denySub, expires }, context) => {
+  examples: ['auth user ./auth SHOP anna', 'auth user ./auth SHOP packer --worker ORDERS.pack --expires 90d'],
+  run: async ({ directory, account, expires, ...rights }, context) => {
     if (expires === 0) throw new UsageError('--expires: they would never be valid');
     const files = new OperatorFiles(directory);
-    const permissions = (allow: readonly string[] | undefined, deny: readonly string[] | undefined) => ({
-      ...(allow !== undefined && { allow: [...allow] }),
-      ...(deny !== undefined && { deny: [...deny] }),
-    });
-    const claims = { pub: permissions(allowPub, denyPub), sub: permissions(allowSub, denySub) };
-    const credentials = await createCredentials(files, await files.account(account), { user: name, expires, claims });
-    await context.output.document({ credentials }, () => `${name} logs in with ${credentials}\n`);
+    const { inboxPrefix, publish, subscribe } = permissionsOf(rights, context.options);
+    const user = { user: rights.name, expires, claims: { pub: publish, sub: subscribe } };
+    const credentials = await createCredentials(files, await files.account(account), user);
+    const inboxes = inboxPrefix === undefined ? '' : `, and must set the inbox prefix ${inboxPrefix}`;
+    await context.output.document(
+      { credentials, inbox_prefix: inboxPrefix },
+      () => `${rights.name} logs in with ${credentials}${inboxes}\n`,
+    );
   },
 });
 

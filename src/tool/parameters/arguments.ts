@@ -40,7 +40,7 @@ export function nameArgument(placeholder: string, help: string): Parameter<strin
 }
 
 /** @throws {UsageError} */
-function checkName(word: string): string {
+export function checkName(word: string): string {
   if (word === '') throw new UsageError('a name can not be empty');
   if (/[\s.*>/\\]/.test(word))
     throw new UsageError(`"${word}" is not a valid name: it contains a blank or one of . * > / \\`);
@@ -49,10 +49,13 @@ function checkName(word: string): string {
 
 /** Name of a bucket, with stricter rules than for streams. */
 export function bucketArgument(placeholder: string, help: string): Parameter<string> {
-  return oneWord(placeholder, help, (word) => {
-    if (/^[\w-]+$/.test(word)) return word;
-    throw new UsageError(`"${word}" is not a valid name of a bucket: only letters, digits, _ and - are allowed`);
-  });
+  return oneWord(placeholder, help, checkBucketName);
+}
+
+/** @throws {UsageError} */
+export function checkBucketName(word: string): string {
+  if (/^[\w-]+$/.test(word)) return word;
+  throw new UsageError(`"${word}" is not a valid name of a bucket: only letters, digits, _ and - are allowed`);
 }
 
 /** A subject, which may contain wildcards. */

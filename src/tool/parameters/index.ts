@@ -2,6 +2,8 @@
 export {
   argument,
   bucketArgument,
+  checkBucketName,
+  checkName,
   checkSubject,
   manyArguments,
   manyNames,
