@@ -19,17 +19,9 @@ const OUTSIDE = /^(conformance|launcher|auth|tool)\/.*\.test\.ts$/;
 const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
 /** Tests that expect what the changelog names as changed: each one's file, and the beginning of its title. */
-const OUTDATED: readonly (readonly [file: string, title: string])[] = [
-  // A client gets an error while the callout service is away.
-  ['auth/undecided.long', 'while the callout service is away'],
-];
+const OUTDATED: readonly (readonly [file: string, title: string])[] = [];
 /** The same for scenarios of conformance, by their whole titles. */
-const OUTDATED_SCENARIOS = [
-  // Schedules and counters may have `discard: new`.
-  'counters and discard new exclude each other',
-  'a counter stream excludes settings that could lose counts',
-  'schedules exclude some other settings',
-];
+const OUTDATED_SCENARIOS: readonly string[] = [];
 /** The modules through which tests run the command line and the launcher in their own process. */
 const ENTRANCES = ['tool', 'launcher'];
 /** Runs in this checkout, and not in that of the release. */

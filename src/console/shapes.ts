@@ -206,8 +206,8 @@ export interface ConsumerRow extends Ranked {
 export interface ConnectionRow extends Ranked {
   readonly node: string;
   readonly id: number;
-  /** Changes with each start of the server, which then uses the same `id` again. Servers of 0.11.0 don't send it. */
-  readonly serverId?: string;
+  /** Changes with each start of the server, which then uses the same `id` again. */
+  readonly serverId: string;
   readonly account: string;
   readonly user: string;
   readonly name: string;
@@ -222,7 +222,7 @@ export interface ConnectionRow extends Ranked {
   readonly outMessages: number;
   readonly inBytes: number;
   readonly outBytes: number;
-  /** Messages per second, only in the list. Missing at the first look, and from servers of 0.11.0. */
+  /** Messages per second, only in the list. Missing at the first look. */
   readonly inRate?: number;
   readonly outRate?: number;
   readonly isSlow: boolean;

@@ -6,13 +6,7 @@ import type { NodeId } from '../../src/base/brand.ts';
 import { UnavailableError } from '../../src/base/errors.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { FirstContact } from '../../src/cluster/first-contact.ts';
-import {
-  FIRST_CONTACT_TIMEOUT_MS,
-  INTEREST_PAUSE_MS,
-  MAX_FIRST_CONTACT_MS,
-  REFUSAL_RECENT_MS,
-  SLOW_PROBE_MS,
-} from '../../src/cluster/time-limits.ts';
+import { FIRST_CONTACT_TIMEOUT_MS, INTEREST_PAUSE_MS, MAX_FIRST_CONTACT_MS } from '../../src/cluster/time-limits.ts';
 import { ManualRuntime } from '../harness/manual-runtime.ts';
 import { TestCluster, type TestNode } from './cluster-harness.ts';
 
@@ -25,12 +19,11 @@ const THIN_BYTES_PER_MS = 500;
 function starting() {
   const runtime = new ManualRuntime();
   const failures: ((error: Error) => void)[] = [];
-  const state = { peers: undefined as NodeId[] | undefined, isReached: false, hasBacklog: false, awaitsCall: false };
+  const state = { peers: undefined as NodeId[] | undefined, isReached: false, hasBacklog: false };
   const call = (): Promise<never> => new Promise((_, reject) => failures.push(reject));
   const contact = new FirstContact({
     runtime,
     logger: silentLogger,
-    awaitsCall: () => state.awaitsCall,
     silentForMs: () => 0,
     hasBacklog: () => state.hasBacklog,
     calls: { call, serve: () => undefined },
@@ -70,24 +63,6 @@ test('a route that never answers delays the start by two seconds', async () => {
   runtime.advance(1999);
   assert.equal(await isReached(), false);
   runtime.advance(1);
-  assert.equal(await isReached(), true);
-});
-
-test('a peer of 0.11.0 that has to call first is awaited beyond its next search, but not for ever', async () => {
-  const [called, forgotten] = [starting(), starting()];
-  for (const { state, contact } of [called, forgotten]) {
-    Object.assign(state, { peers: [], awaitsCall: true });
-    contact.review();
-  }
-  assert.equal(await forgotten.waitedMs(), FIRST_CONTACT_TIMEOUT_MS + REFUSAL_RECENT_MS);
-
-  const { runtime, failures, state, contact, isReached } = called;
-  runtime.advance(2 * SLOW_PROBE_MS);
-  Object.assign(state, { peers: [n2], awaitsCall: false });
-  contact.review();
-  contact.up(n2);
-  assert.equal(await isReached(), false);
-  failures[0]!(new UnavailableError('unreachable', 'n2 is not connected'));
   assert.equal(await isReached(), true);
 });
 

@@ -1,9 +1,7 @@
 /** Tests what two nodes say to each other about the cluster's secret, without a network. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Runtime } from '../../src/base/runtime.ts';
 import { LinkFailure } from '../../src/cluster/link-failures.ts';
-import { REFUSAL_RECENT_MS } from '../../src/cluster/time-limits.ts';
 import { LinkLogin } from '../../src/cluster/transport/link-login.ts';
 import { describe } from './link-harness.ts';
 
@@ -20,21 +18,20 @@ const HELLO = {
 const VISIT = { remoteHost: '::ffff:10.0.0.2', challenge: 'first' };
 const N1 = describe('n1', 'n1.local:6222');
 
-function newNode(secret = SECRET) {
-  const world = { nowMs: 0, linked: undefined as string | undefined };
-  const login = new LinkLogin({ monotonicMs: () => world.nowMs } as Runtime, () => world.linked);
+function newNode(secret = SECRET): LinkLogin {
+  const login = new LinkLogin();
   login.setSecret(secret);
-  return { login, world, sendsTo: (address: string) => login.call(address, HELLO).hello.secret === secret };
+  return login;
 }
 
 test('a proof holds only for its secret, connection, caller and link', () => {
-  const { login } = newNode();
-  const call = newNode().login.call(N1.address, HELLO);
+  const login = newNode();
+  const call = newNode().call(HELLO);
   assert.throws(() => login.check(call.hello, VISIT), { code: 'challenge', challenge: 'first', proof: '' });
   const hello = call.prove('first');
   assert.notEqual(login.check(hello, VISIT), undefined);
-  assert.equal(newNode('node:other').login.check(hello, VISIT), undefined);
-  assert.equal(newNode('').login.check(hello, VISIT), undefined);
+  assert.equal(newNode('node:other').check(hello, VISIT), undefined);
+  assert.equal(newNode('').check(hello, VISIT), undefined);
   assert.equal(login.check(hello, { ...VISIT, challenge: 'second' }), undefined);
   for (const change of [{ to: 'n3' }, { link: 1 }, { from: describe('n2', 'elsewhere:1') }, { challenge: 'other' }]) {
     assert.equal(login.check({ ...hello, ...change }, VISIT), undefined, JSON.stringify(change));
@@ -42,9 +39,9 @@ test('a proof holds only for its secret, connection, caller and link', () => {
 });
 
 test('a caller takes neither its own proof nor an earlier one for that of the called node', () => {
-  const { login } = newNode();
-  const [earlier, call] = [login.call(N1.address, HELLO), login.call(N1.address, HELLO)];
-  const answerTo = (each: typeof call): string => newNode().login.check(each.prove('first'), VISIT)!(N1);
+  const login = newNode();
+  const [earlier, call] = [login.call(HELLO), login.call(HELLO)];
+  const answerTo = (each: typeof call): string => newNode().check(each.prove('first'), VISIT)!(N1);
   assert.deepEqual(call.checked({ ...N1, proof: answerTo(call) }), N1);
   for (const proof of ['', call.prove('first').proof!, answerTo(earlier)]) {
     assert.ok(call.checked({ ...N1, proof }) instanceof LinkFailure);
@@ -52,29 +49,20 @@ test('a caller takes neither its own proof nor an earlier one for that of the ca
   assert.ok(call.checked({ ...N1, metaId: 'other', proof: answerTo(call) }) instanceof LinkFailure);
 });
 
-test('the secret goes only to a node of 0.11.0 that has just sent it, in either field, or is still linked', () => {
-  for (const fields of [{ secret: SECRET }, { secret: '', optionalSecret: SECRET }]) {
-    const { login, world, sendsTo } = newNode();
-    const older = { ...HELLO, protocol: 3 };
-    for (const secret of ['', 'node:wrong']) assert.equal(login.check({ ...older, secret }, VISIT), undefined);
-    assert.notEqual(login.check({ ...HELLO, ...fields }, VISIT), undefined);
-    assert.ok(!sendsTo('n2.local:6222'));
-
-    assert.notEqual(login.check({ ...older, ...fields }, VISIT), undefined);
-    assert.deepEqual(['n2.local:6222', '10.0.0.2:6222', '10.0.0.2:1', N1.address].map(sendsTo), [
-      true,
-      true,
-      false,
-      false,
-    ]);
-    world.nowMs += REFUSAL_RECENT_MS;
-    world.linked = older.from.instance;
-    assert.ok(sendsTo('n2.local:6222'));
-    world.linked = undefined;
-    assert.ok(!sendsTo('n2.local:6222'));
-
-    login.check({ ...older, ...fields }, VISIT);
-    login.check(newNode().login.call(N1.address, HELLO).prove('first'), VISIT);
-    assert.ok(!sendsTo('n2.local:6222'), 'it has been upgraded');
+test('the secret itself is neither sent nor accepted, whatever protocol the caller claims', () => {
+  const login = newNode();
+  for (const protocol of [3, 4, 5]) {
+    const hello = { ...HELLO, protocol, secret: SECRET };
+    assert.equal(login.check(hello, VISIT), undefined);
+    assert.equal(login.check({ ...hello, challenge: 'any', proof: SECRET }, VISIT), undefined);
+    const call = login.call(HELLO);
+    assert.ok(!JSON.stringify([call.hello, call.prove('first')]).includes(SECRET));
   }
+});
+
+test('a refusal without proof keeps only a code that stands in the way of a rescue', () => {
+  const call = newNode().call(HELLO);
+  const codes = ['misconfigured', 'tooOld', 'belowLevel', 'anotherCluster', 'invitation', 'leftBehind'] as const;
+  const believed = codes.map((code) => call.believed(new LinkFailure('refused', { code })).code);
+  assert.deepEqual(believed, ['misconfigured', 'tooOld', 'other', 'other', 'other', 'other']);
 });

@@ -10,7 +10,6 @@ import { MILLRACE, type ServerProcess, type Servers, withServers } from '../harn
 import { waitFor } from '../harness/wait-for.ts';
 
 const skip = missingReleases();
-const PASSWORD = { MILLRACE_CLUSTER_PASSWORD: 'a long secret' };
 
 /** Waits until all nodes are linked, and stores a message through each. Returns the stream's number of messages. */
 async function storeThroughAll({ nodes }: Servers): Promise<number> {
@@ -67,14 +66,3 @@ test('nodes get a login by a reload, and are then upgraded', { skip }, () =>
     (node) => restart(node, {}),
   ),
 );
-
-test('nodes whose password is still optional require it once upgraded, and can go back', { skip }, async () => {
-  const [last, optional] = [await executableOf(LAST_RELEASE), { ...PASSWORD, MILLRACE_CLUSTER_PASSWORD_OPTIONAL: '1' }];
-  await rollOut(
-    (node) => restart(node, optional, last),
-    // The third node stays, so that the cluster keeps its level.
-    async (node) => (node.name === 'n3' ? undefined : restart(node, optional)),
-    async (node) => (node.name === 'n3' ? undefined : restart(node, PASSWORD, last)),
-    (node) => restart(node, optional),
-  );
-});

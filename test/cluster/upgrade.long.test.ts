@@ -352,7 +352,7 @@ describe('a cluster of the last release', { skip }, () => {
         await publishSomeAt(servers, second, acked);
         await first.kill('SIGKILL');
         Object.assign(first, { binary }).start();
-        await waitFor('the refusal', async () => /catalogue of version 2|reached level 10/.test(await first.log()));
+        await waitFor('the refusal', async () => /has apply level 11|reached level 11/.test(await first.log()));
         await replace(first, MILLRACE);
         await publishSomeAt(servers, first, acked);
       } finally {

@@ -17,12 +17,12 @@ import { listPage } from '../parts/list-page.ts';
 import { view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
 
-export function connectionKey({ node, serverId = '', id }: ConnectionRow): string {
+export function connectionKey({ node, serverId, id }: ConnectionRow): string {
   return `${node} ${serverId} ${id}`;
 }
 
 export function connectionLink(row: ConnectionRow): HTMLElement {
-  return link(address('connections', row.node, row.id, row.serverId ?? ''), titleOf(row));
+  return link(address('connections', row.node, row.id, row.serverId), titleOf(row));
 }
 
 export function connectionsPage(): Page {
@@ -87,7 +87,7 @@ export function connectionPage(name: Readonly<Record<'node' | 'id', string>>, li
         silent,
       } = await view('connection', name);
       serverId ||= found?.serverId ?? '';
-      const hasRestarted = found !== undefined && (found.serverId ?? '') !== serverId;
+      const hasRestarted = found !== undefined && found.serverId !== serverId;
       const row = hasRestarted ? undefined : found;
       const absence = silent.includes(name.node) ? 'does not answer' : 'reports no such connection';
       content.hidden = row === undefined;

@@ -12,7 +12,6 @@ export const LOGGED_OUT = 'millrace-logged-out';
 
 const NO_ANSWER = 'The server does not answer';
 const UNAUTHORIZED = 401;
-const ALL_RIGHTS: Rights = { hasJetStream: true, allow: ['>'], deny: [] };
 
 export type QueryParameters = Readonly<Record<string, string | number>>;
 
@@ -21,8 +20,7 @@ interface Login {
   readonly user: string;
   readonly account: string;
   readonly isSystemAccount: boolean;
-  /** Missing if a server of 0.11.0 has answered, or its page has stored the login. */
-  readonly rights?: Rights;
+  readonly rights: Rights;
 }
 
 /** The requirements of an action: a login to this account, with the permission for this request to the JetStream API. */
@@ -46,13 +44,13 @@ export function may(): View<unknown>['may'] {
 /** Whether to offer a change of streams in `account`. Without a login it is offered, and begins with one. */
 export function mayChange(account: string, ...needs: readonly Need[]): boolean {
   if (!allowed.actions || login === undefined) return allowed.actions;
-  const { rights = ALL_RIGHTS } = login;
+  const { rights } = login;
   return login.account === account && rights.hasJetStream && fulfils(rights, needs);
 }
 
 export function mayChangeCluster(): boolean {
   if (!allowed.actions || login === undefined) return allowed.actions;
-  return login.isSystemAccount && fulfils(login.rights ?? ALL_RIGHTS, [api('META.LEADER.STEPDOWN')]);
+  return login.isSystemAccount && fulfils(login.rights, [api('META.LEADER.STEPDOWN')]);
 }
 
 /** Returns a button, if `isAllowed`. That is asked again after the login with which a click may begin. */

@@ -172,5 +172,5 @@ export function connectionRow(node: string, connection: ConnectionFacts, rates?:
     isSlow,
     ...rates,
     rank: (isSlow ? RANKS.warn : 0) + (rates === undefined ? 0 : rates.inRate + rates.outRate),
-  } satisfies ConnectionRow;
+  } satisfies Omit<ConnectionRow, 'serverId'>;
 }

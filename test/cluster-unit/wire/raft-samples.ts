@@ -161,8 +161,8 @@ export const NOTICES: readonly NodeFrame[] = [
       cutFrom: ['n4' as NodeId],
     },
   },
-  { kind: 'recordWanted', group, identity: 0xffff_ffff, index: far, request: 0, entries: [] },
-  { kind: 'recordWanted', group, index: far, request: 2 ** 40, entries: [[far, far + 9]] },
+  { kind: 'recordWanted', group, identity: 0xffff_ffff, request: 0, entries: [] },
+  { kind: 'recordWanted', group, request: 2 ** 40, entries: [[far, far + 9]] },
   { kind: 'nothingLeft', group, identity: 0 },
   { kind: 'persistentPages', group, point: { index: 0 as LogIndex, term: 0 as Term, checksum: 0 }, pages: [] },
   {

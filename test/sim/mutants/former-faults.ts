@@ -44,16 +44,10 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     "code: mutant(ID, known, 'other')",
   ],
   [
-    'a node sends the password to whatever listens at a route',
-    'cluster/transport/link-login.ts',
-    'this.#hasShownSecret(address)',
-    'mutant(ID, $&, true)',
-  ],
-  [
     'a node believes an answer that proves nothing',
     'cluster/transport/link-login.ts',
-    'isPlain || isSame(',
-    'mutant(ID, isPlain, true) || isSame(',
+    'isOpen || isSame(',
+    'mutant(ID, isOpen, true) || isSame(',
   ],
   [
     'a proof of the password holds on any connection',
@@ -204,7 +198,7 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
   [
     'a restore forgets the ids of removed messages',
     'jetstream/requests/archives/restore-session.ts',
-    'target.takesIds',
+    'target.hasMemoryForIds(base64.length)',
     'mutant(ID, $&, false)',
   ],
   [
