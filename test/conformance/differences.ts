@@ -744,11 +744,6 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'A stream of the same name in another domain or account may be about to confirm it.',
   },
   {
-    topic: 'Consumers',
-    what: 'A pull for a missing consumer gets "no responders" also at a leaf node, and while a client listens on `>`.',
-    why: '`nats-server` stays silent there, so a worker takes a deleted consumer for an empty queue.',
-  },
-  {
     topic: 'WebSocket',
     what: 'A compressed message may hold several operations that together exceed `max_payload`.',
     why: 'Each operation is within the limit, and a client without compression could send the same ones.',

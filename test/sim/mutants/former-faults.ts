@@ -166,18 +166,6 @@ const FAULTS: readonly (readonly [what: string, path: string, sound: string, swi
     'mutant(ID, $&, false)',
   ],
   [
-    'a pull for a deleted consumer gets no answer over a leaf link',
-    'jetstream/consume/consumer-gateway.ts',
-    'this.#mayBeAnsweredElsewhere(request, publisher)',
-    'mutant(ID, $&, true)',
-  ],
-  [
-    'a pull is refused although another JetStream has its consumer',
-    'jetstream/consume/consumer-gateway.ts',
-    'if (this.#mayBeAnsweredElsewhere(request, publisher))',
-    'if (mutant(ID, this.#mayBeAnsweredElsewhere(request, publisher), false))',
-  ],
-  [
     'the catalogue forgets a deletion while a holder is down',
     'cluster/catalogue/catalogue-state.ts',
     'holder !== node',

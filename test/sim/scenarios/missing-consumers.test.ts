@@ -1,9 +1,10 @@
-/** Pull requests for a consumer that does not exist, from workers that the router alone would leave without an answer. */
+/** Pull requests for a consumer that does not exist, which a server must not refuse if another may have got them too. */
 import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
 import { addConsumer, api } from '../clients/jetstream.ts';
 import { createStream, scenario } from '../scenario.ts';
-import { apiOf, HUB, startEdge } from '../sites.ts';
+import { STORE_DIRECTORY } from '../server-node.ts';
+import { apiOf, HUB, LEAF_PORT, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
 
 const NEXT = 'CONSUMER.MSG.NEXT.S.C';
@@ -19,29 +20,44 @@ async function pull({ world }: Stage, client: Client, prefix = '$JS.API'): Promi
 }
 
 for (const nodes of [1, 3]) {
-  scenario(
-    `a pull for a deleted consumer is refused at an edge and beside a watcher, with ${nodes} nodes`,
-    { nodes, ...HUB },
-    async (stage) => {
-      const { world, operator } = stage;
-      await createStream(stage, 'S', { num_replicas: nodes });
-      const far = stage.client('far', { node: startEdge(world, 'west'), stays: true });
-      const near = world.nodes.map((node) => stage.client('near', { node, stays: true }));
-      await stage.eventually('the link is up', async () => (await far.request(`${apiOf('hub')}.INFO`))?.status === 0);
-      for (const client of [operator.admin, far])
-        stage.client('watcher', { node: client.node }).subscribe('>', () => undefined);
-      assert.ok(await addConsumer(operator.admin, 'S.C', {}));
-      assert.ok(await api(operator.admin, 'CONSUMER.DELETE.S.C'));
-      await world.sleep(200);
-      assert.deepEqual(await pull(stage, far, apiOf('hub')), [503]);
-      for (const client of near) assert.deepEqual(await pull(stage, client), [503]);
-      // Another server may have a stream of that name, so nothing refuses a pull for a missing one.
-      assert.ok(await api(operator.admin, 'STREAM.DELETE.S'));
-      await world.sleep(200);
-      assert.deepEqual(await pull(stage, far, apiOf('hub')), []);
-    },
-  );
+  scenario(`a pull for a deleted consumer is refused by each of ${nodes} nodes`, { nodes }, async (stage) => {
+    const { world, operator } = stage;
+    await createStream(stage, 'S', { num_replicas: nodes });
+    assert.ok(await addConsumer(operator.admin, 'S.C', {}));
+    assert.ok(await api(operator.admin, 'CONSUMER.DELETE.S.C'));
+    await world.sleep(200);
+    for (const node of world.nodes) assert.deepEqual(await pull(stage, stage.client('near', { node })), [503]);
+  });
 }
+
+scenario('a hub does not refuse a pull that another hub of its domain serves', { nodes: 1, ...HUB }, async (stage) => {
+  const { world, operator } = stage;
+  const spare = world.addOutsider(
+    'spare',
+    '192.0.2.61',
+    `jetstream { store_dir: "${STORE_DIRECTORY}", max_file_store: 1GB, max_memory_store: 64MB, ${HUB.jetstream} }
+    accounts { APP { jetstream: enabled, users: [{ user: app, password: secret }] } }
+    ${HUB.settings}`,
+  );
+  const remotes = [world.nodes[0]!, spare].map(
+    ({ host }) => `{ url: "nats://app:secret@${host}:${LEAF_PORT}", account: APP, compression: off }`,
+  );
+  const edge = world.addOutsider(
+    'edge',
+    '192.0.2.62',
+    `accounts { APP { users: [{ user: app, password: secret }] } }
+    leafnodes { reconnect: 300ms, remotes: [${remotes.join()}] }`,
+  );
+  for (const node of [spare, edge]) node.start();
+  const worker = stage.client('worker', { node: edge, stays: true });
+  await createStream(stage, 'S');
+  await createStream(stage, 'S', { subjects: ['other'] }, stage.client('spare', { node: spare, stays: true }));
+  assert.ok(await addConsumer(operator.admin, 'S.C', { ack_policy: 'none' }));
+  for (const subject of ['S', 'other']) {
+    await stage.eventually('the link is up', async () => (await worker.request(subject, 'job'))?.status === 0);
+  }
+  assert.deepEqual(await pull(stage, worker, apiOf('hub')), ['job']);
+});
 
 scenario(
   'an edge does not refuse a pull that another edge of its domain serves',
