@@ -35,7 +35,7 @@ export class InheritedReplicas {
   /** Returns false if the stream must stay closed for now. `retry` is then called later. */
   mayOpen(group: GroupId, retry: () => void): boolean {
     const { host, meta } = this.#options;
-    // Its data may have been set aside whole, for another stream with its number.
+    // A replica that is no longer stored needs no comparison. That happens if another stream has taken its group number.
     if (!host.isStored(group)) meta.inherited.delete(group);
     if (!meta.inherited.has(group) || this.#compared.has(group)) return true;
     this.#closed.set(group, retry);

@@ -148,7 +148,7 @@ scenario(
     assert.ok(catalogue instanceof CatalogueState);
     const holders = async (): Promise<readonly string[]> => {
       await world.sleep(5000);
-      return catalogue.undroppedStreams().flatMap((stream) => stream.holders);
+      return catalogue.lingeringStreams().flatMap((stream) => stream.holders);
     };
     await createStream(stage, 'OLD', { num_replicas: 3 }, client);
     far.kill();

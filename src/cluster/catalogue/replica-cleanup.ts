@@ -1,5 +1,5 @@
 /**
- * Finds out on the meta leader which nodes have dropped their copies of deleted streams, so that the catalogue may
+ * Finds out on the meta leader which nodes have removed their copies of deleted streams, so that the catalogue may
  * forget those deletions. It asks again for as long as a copy may be left.
  */
 import type { NodeId } from '../../base/brand.ts';
@@ -9,26 +9,26 @@ import { NODE_ANSWER_MS } from '../../base/time-limits.ts';
 import type { RaftHost } from '../../raft/index.ts';
 import type { Calls } from '../calls.ts';
 import type { MetaMember } from '../meta/meta-member.ts';
-import { DROP_SURVEY_MS } from '../time-limits.ts';
-import type { UndroppedStream } from './catalogue-state.ts';
+import { REPLICA_CLEANUP_MS } from '../time-limits.ts';
+import type { LingeringStream } from './catalogue-state.ts';
 
 /** Most streams that one node is asked about at a time. */
 const MAX_ASKED = 4096;
 
-interface DropSurveyOptions {
+interface ReplicaCleanupOptions {
   readonly runtime: Runtime;
   readonly calls: Calls;
   readonly host: RaftHost;
   readonly meta: MetaMember;
 }
 
-export class DropSurvey {
-  readonly #options: DropSurveyOptions;
+export class ReplicaCleanup {
+  readonly #options: ReplicaCleanupOptions;
   /** Stays set while the nodes are being asked. */
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(options: DropSurveyOptions) {
+  constructor(options: ReplicaCleanupOptions) {
     this.#options = options;
     const { calls, host, meta } = options;
     calls.serve('keptGroups', ({ index, groups }) => {
@@ -41,7 +41,7 @@ export class DropSurvey {
   /** Call it after a deletion, and when the status of the meta group has changed. */
   review(): void {
     if (this.#isStopped || this.#options.meta.status?.role !== 'leader') return;
-    this.#timer ??= this.#options.runtime.after(DROP_SURVEY_MS, () => void this.#survey());
+    this.#timer ??= this.#options.runtime.after(REPLICA_CLEANUP_MS, () => void this.#survey());
   }
 
   stop(): void {
@@ -51,20 +51,20 @@ export class DropSurvey {
 
   async #survey(): Promise<void> {
     const { catalogue } = this.#options.meta;
-    const streams = catalogue.undroppedStreams();
+    const streams = catalogue.lingeringStreams();
     const heldBy = (node: NodeId) => streams.filter(({ holders }) => holders.includes(node)).slice(0, MAX_ASKED);
     const nodes = [...new Set(streams.flatMap(({ holders }) => holders))];
     await settleAll(nodes.map((node) => this.#ask(node, heldBy(node))));
     this.#timer = undefined;
-    if (catalogue.undroppedStreams().length > 0) this.review();
+    if (catalogue.lingeringStreams().length > 0) this.review();
   }
 
   /** @throws {UnavailableError} */
-  async #ask(node: NodeId, streams: readonly UndroppedStream[]): Promise<void> {
+  async #ask(node: NodeId, streams: readonly LingeringStream[]): Promise<void> {
     const { calls, meta } = this.#options;
     const question = { index: meta.leading().status.lastApplied, groups: streams.map(({ group }) => group) };
     const kept = new Set((await calls.call(node, 'keptGroups', question, NODE_ANSWER_MS)).groups);
     const groupNames = streams.filter(({ group }) => !kept.has(group)).map(({ groupName }) => groupName);
-    if (groupNames.length > 0) await meta.writer.noteDropped({ node, groupNames });
+    if (groupNames.length > 0) await meta.writer.noteRemoved({ node, groupNames });
   }
 }
