@@ -1,6 +1,6 @@
 /** The version rises with the formats, and everything that names the version agrees. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -9,8 +9,8 @@ import { commitOf } from '../../scripts/commit.ts';
 import { ROOT } from '../../scripts/manifest-inputs.ts';
 import { OLDEST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../../src/cluster/wire/versions.ts';
 import { ENCRYPTED_FORMAT, FORMAT } from '../../src/storage/identity.ts';
-import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
-import { findRelease, LAST_RELEASE, RELEASES, type Release } from '../harness/releases.ts';
+import { APPLY_LEVEL, LEVEL_OF, OLDEST_PEER_LEVEL } from '../../src/stream/apply-level.ts';
+import { findRelease, LAST_RELEASE, missingReleases, RELEASES, type Release } from '../harness/releases.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
@@ -67,6 +67,16 @@ test('a version that was released keeps its formats: after a change of one, rais
 
 test('the oldest peer is the last release', () => {
   assert.deepEqual([OLDEST_PROTOCOL_VERSION, OLDEST_PEER_LEVEL], [LAST_RELEASE.protocol, LAST_RELEASE.applyLevel]);
+});
+
+test('a level that was released gains no rule, and no rule changes its level', { skip: missingReleases() }, () => {
+  const path = `${LAST_RELEASE.commit}:src/stream/apply-level.ts`;
+  const source = execFileSync('git', ['show', path], { cwd: ROOT, encoding: 'utf8' });
+  const released = new Map(source.matchAll(/^ {2}(\w+): (\d+),$/gm).map(([, rule, level]) => [rule, Number(level)]));
+  for (const [rule, level] of Object.entries(LEVEL_OF)) {
+    assert.equal(level, released.get(rule) ?? LAST_RELEASE.applyLevel + 1, rule);
+    assert.ok(level <= APPLY_LEVEL, `${rule} needs a higher APPLY_LEVEL`);
+  }
 });
 
 test('the guard of formats refuses a changed format under a released version, and a lower one under any', () => {

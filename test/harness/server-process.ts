@@ -42,6 +42,8 @@ export interface ServerOptions {
   readonly jetstream?: string;
   /** More lines for the `cluster` block. */
   readonly cluster?: string;
+  /** True: the first node has no routes, and those of the others lead only to it. */
+  readonly hasOneSeed?: boolean;
   /** Gives each node an MQTT listener, with these further lines in its block. */
   readonly mqtt?: string;
   /** Resolves with the port through which the other nodes reach a node's cluster port. Default: that port itself. */
@@ -320,11 +322,12 @@ export async function startServers(options: ServerOptions): Promise<Servers> {
   const ports = await freePorts(options.nodes * 3, reservation);
   const clusterPorts = ports.filter((_, i) => i % 3 === 2);
   const peerPorts = await Promise.all(clusterPorts.map(async (port, i) => options.relay?.(nameOf(i), port) ?? port));
-  const routes = peerPorts.map((port) => `nats://127.0.0.1:${port}`);
+  const allRoutes = peerPorts.map((port) => `nats://127.0.0.1:${port}`);
   const binary = options.binary ?? MILLRACE;
   const nodes: NodeOptions[] = [];
   for (let i = 0; i < options.nodes; i++) {
     const name = nameOf(i);
+    const routes = options.hasOneSeed === true ? allRoutes.slice(0, i === 0 ? 0 : 1) : allRoutes;
     const advertise = options.relay === undefined ? '' : `advertise: "127.0.0.1:${peerPorts[i]}", `;
     const [port, monitorPort, clusterPort] = ports.slice(i * 3) as [number, number, number];
     const cluster =

@@ -1,10 +1,13 @@
 /** Tests the cluster's stored apply level: when it rises, what holds it, and that outages and rescues keep it. */
 import assert from 'node:assert/strict';
+import type { CatalogueState } from '../../../src/cluster/catalogue/catalogue-state.ts';
 import type { LevelStatus } from '../../../src/cluster/index.ts';
+import type { RunningNode } from '../../../src/node/assembly/planned-stop.ts';
 import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../../../src/stream/apply-level.ts';
 import { entryLevel } from '../../../src/stream/entries/entry-format.ts';
 import { api } from '../clients/jetstream.ts';
 import { COMMAND, Day, LONG_MS } from '../disasters/day.ts';
+import { privateOf } from '../probed.ts';
 import { chooseReleases, withHold, withoutHold } from '../rare/trial-period.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -195,6 +198,19 @@ for (const nodes of [1, 3]) {
     { nodes, prepare, isTestOnly: true },
     async (stage) => {
       for (const node of stage.world.nodes) await expectLevel(stage, node, NEW);
+    },
+  );
+}
+
+for (const nodes of [1, 3]) {
+  upgrade(
+    `a cluster of ${nodes} stores its level although its release knows only one`,
+    { nodes, old: ALL_OLD.old },
+    async ({ stage }) => {
+      for (const node of stage.world.nodes) {
+        const { catalogue } = (privateOf(node.server!, '#node') as RunningNode).cluster;
+        await stage.eventually('the level is stored', () => (catalogue as unknown as CatalogueState).level === OLD);
+      }
     },
   );
 }

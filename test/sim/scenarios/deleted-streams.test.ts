@@ -139,7 +139,7 @@ scenario(
 );
 
 scenario(
-  'the catalogue keeps a deletion for a node that is down, until that has dropped its copy',
+  'the catalogue keeps a deletion for a node that is down, until that has removed its copy',
   { nodes: 3, inspected: {} },
   async (stage) => {
     const { world } = stage;
