@@ -2,6 +2,7 @@
  * Types of the JSON that the server sends to the console's page. Both are compiled against this file, so it imports
  * only types.
  */
+import type { Condition, Severity } from '../base/api/condition.ts';
 import type { KeepingRules, StreamContent } from '../base/config/edit-effects.ts';
 import type { MqttSessionInfo, MqttSessionPage } from '../base/api/mqtt-session-api.ts';
 
@@ -102,14 +103,7 @@ export interface Saved {
   readonly remark?: string | undefined;
 }
 
-export type Severity = 'good' | 'warn' | 'bad';
-
-export interface Condition {
-  readonly severity: Severity;
-  readonly label: string;
-  /** The cause, and what an operator can do. */
-  readonly advice?: string;
-}
+export type { Condition, Severity };
 
 interface Ranked {
   /** When the figures were read. */
@@ -122,7 +116,8 @@ export interface SilentServerRow {
   readonly name: string;
   readonly version: string;
   readonly isUp: boolean;
-  readonly reasons: readonly string[];
+  /** Every list of conditions has the worst first, and is empty while all is well. */
+  readonly conditions: readonly Condition[];
 }
 
 export interface ServerRow extends SilentServerRow, Ranked {
@@ -135,7 +130,6 @@ export interface ServerRow extends SilentServerRow, Ranked {
   readonly fileBytes: number;
   readonly fileLimitBytes: number | undefined;
   readonly memoryLimitBytes: number | undefined;
-  readonly isFull: boolean;
   readonly diskFreeBytes: number | undefined;
   readonly diskTotalBytes: number | undefined;
   readonly connections: number;
@@ -198,9 +192,10 @@ export interface ConsumerRow extends Ranked {
   readonly ackFloorSeq: number;
   readonly dropped?: { readonly count: number; readonly secondsAgo: number } | undefined;
   readonly oldestUndeliveredSeconds?: number | undefined;
-  readonly stuckSeconds: number;
   readonly deliveries: number;
-  readonly condition: Condition;
+  readonly conditions: readonly Condition[];
+  /** The state to show if there is no condition. */
+  readonly activity: 'working' | 'up to date' | 'device away';
 }
 
 export interface ConnectionRow extends Ranked {

@@ -4,6 +4,7 @@
 import { memoryUsage } from '../base/platform/memory-usage.ts';
 import { withoutSecrets } from './command-line-words.ts';
 import type { ServerMetrics } from './metrics.ts';
+import { conditionz } from './conditions/index.ts';
 import { accountz, accstatz } from './documents/accounts.ts';
 import { connz } from './documents/connz.ts';
 import { documentText, TOO_LONG } from './document-text.ts';
@@ -110,6 +111,7 @@ export class MonitoringEndpoints {
       ['/subscriptionsz', subscriptions],
       ['/jsz', (query) => document(jsz(sources, query))],
       ['/healthz', (query) => this.#health(query)],
+      ['/conditionz', async () => document({ ...this.#head(), ...(await conditionz(sources)) })],
       ['/accountz', (query) => document(accountz(sources, query))],
       ['/accstatz', (query) => document(accstatz(sources, query))],
       ['/raftz', (query) => this.#raft(query)],

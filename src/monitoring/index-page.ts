@@ -12,6 +12,7 @@ const LINKS: readonly (readonly [path: string, title: string])[] = [
   ['gatewayz', 'Gateways'],
   ['raftz', 'Raft groups'],
   ['healthz', 'Health probe'],
+  ['conditionz', 'Conditions'],
   ['metrics', 'Prometheus metrics'],
   ['debug/vars', 'Process'],
 ];

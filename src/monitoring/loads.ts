@@ -5,7 +5,7 @@
  */
 import type { LevelStatus } from '../cluster/index.ts';
 import type { Termination } from '../console/shapes.ts';
-import type { ConsumerInspection, ConsumerProgress, DroppedMessages } from '../consumer/index.ts';
+import type { ConsumerAges, ConsumerInspection, ConsumerProgress, DroppedMessages } from '../consumer/index.ts';
 import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../server/index.ts';
 import type { StreamSummary } from '../jetstream/index.ts';
@@ -34,8 +34,8 @@ export interface LoadSources {
   certificateSecondsLeft(): Readonly<Record<string, number>>;
   /** Undefined: the server has no MQTT broker. */
   mqtt(): MqttLoad | undefined;
-  /** Usage of the accounts that have a storage limit. */
-  accountQuotas(): readonly QuotaLoad[];
+  /** Usage of the accounts that have a storage limit, or of the one named. */
+  accountQuotas(only?: string): readonly QuotaLoad[];
   /** All known servers of the cluster, including this one. Empty on a standalone server. */
   nodes(): readonly NodeLoad[];
   /** Leader of the meta group. Undefined on a standalone server. */
@@ -70,6 +70,8 @@ export interface StorageLoad {
   usage(): StoreUsage;
   readonly scrub: ScrubStatus;
   readonly limitBytes: Readonly<Record<'file' | 'memory', number>>;
+  /** See `StoreLimits.fullness`. */
+  readonly fullness: Readonly<Record<'file' | 'memory', number | undefined>>;
   /** Whether publishes to streams with this storage are refused, unless another replica has room. */
   readonly isFull: Readonly<Record<'file' | 'memory', boolean>>;
 }
@@ -141,6 +143,8 @@ export interface ReplicaLoad extends StreamSummary {
   recordedConsumers(): Iterable<ConsumerLoad>;
   /** Like `consumers`, but only the few figures for charts, of all consumers or of the one named. */
   progress(consumer?: string): Iterable<ConsumerProgress>;
+  /** The reasons for which this server has refused publishes as the leader, unless they were the publisher's choice. */
+  refusals(): readonly { readonly reason: string; readonly secondsAgo: number }[];
   /** Undefined unless this server leads a work queue that has jobs. It looks at each consumer. */
   strandedJobs(): StrandedJobs | undefined;
   /** Returns a consumer with lists of at most `limit` elements. Undefined: this server leads no such consumer. */
@@ -153,8 +157,8 @@ export interface ReplicaLoad extends StreamSummary {
 
 /** The jobs of a work queue that none of its consumers will deliver. */
 export interface StrandedJobs {
-  /** Jobs that are out of attempts, for each consumer that has any. */
-  readonly exhausted: ReadonlyMap<string, number>;
+  /** Jobs that are out of attempts. */
+  readonly exhausted: number;
   /** Jobs that match no consumer's filter, or that their consumer has skipped. */
   readonly unmatched: number;
   readonly consumerCount: number;
@@ -198,6 +202,13 @@ export interface ConsumerLoad {
   readonly createdUs: number;
   /** Whether it is made to outlast its client, or has existed for a while. */
   readonly isLasting: boolean;
+  /** Whether it is deleted soon after its client has left. */
+  readonly isTransient: boolean;
+  readonly isOfBroker: boolean;
+  /** Whether its stream keeps the messages that consumers are done with. */
+  readonly keepsFinished: boolean;
+  /** One of its filters that no message of its stream can match. */
+  readonly unmatchedFilter?: string | undefined;
   readonly isPaused: boolean;
   readonly isPush: boolean;
   /** Whether a client subscribes to the deliveries of a push consumer. */
@@ -215,6 +226,10 @@ export interface ConsumerLoad {
   readonly ackedUs: number;
   /** Time of the latest nak with a delay; 0 if there was none. */
   readonly putOffUs: number;
+  /** See `Ledger.retryingSinceUs`. */
+  readonly retryingSinceUs: number;
+  /** When its leader was elected, or its pause has ended. Workers need a moment after either. */
+  readonly servingSinceUs: number;
   /** Messages not delivered yet. */
   readonly pending: number;
   /** Messages delivered but not acknowledged. */
@@ -222,6 +237,8 @@ export interface ConsumerLoad {
   /** The part of `ackPending` whose next attempt is due. */
   readonly overdue: number;
   readonly redelivered: number;
+  /** Messages that are out of attempts, and still in the stream. */
+  readonly exhausted: number;
   /** Pull requests that wait for messages. */
   readonly waiting: number;
   readonly maxAckPending: number;
@@ -235,6 +252,7 @@ export interface ConsumerLoad {
   readonly oldestOpenSeconds?: number | undefined;
   readonly oldestUndeliveredSeconds?: number | undefined;
   readonly heldSeconds?: number | undefined;
+  readonly mostTried?: ConsumerAges['mostTried'];
   /** Undefined: the consumer has no job settings. */
   readonly jobs?: JobLoad | undefined;
 }

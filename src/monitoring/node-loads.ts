@@ -1,13 +1,15 @@
 /** Collects the figures of loads.ts from the front end, the cluster and JetStream of this node. */
 import { describeCopy } from '../base/api/copy-progress.ts';
+import { subjectsCollide } from '../base/matching/subjects.ts';
 import { consumerGroupName } from '../api/index.ts';
 import { US_PER_MS } from '../base/time/units.ts';
 import type { ClusterNode, StreamAssignment } from '../cluster/index.ts';
-import type { ConsumerInfo, ConsumerSet } from '../consumer/index.ts';
+import type { ConsumerInfo } from '../consumer/index.ts';
 import type { GroupId, GroupStatus, Role } from '../raft/index.ts';
-import { expiryOf, type FrontEnd } from '../server/index.ts';
+import { expiryOf, type FrontEnd, isFaultOfStream } from '../server/index.ts';
 import { configuredListeners } from '../config/index.ts';
 import { type LocalStream, summaryOf } from '../jetstream/index.ts';
+import type { StreamConfig } from '../stream/index.ts';
 import { contactProblem, replicaProblem } from './group-contact.ts';
 import { consumerDocument, streamDocument } from './info-documents.ts';
 import type {
@@ -60,12 +62,14 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
       const jetStream = running();
       if (budget === undefined || jetStream === undefined) return undefined;
       const { service, storage, cluster } = jetStream;
+      const { limits } = service.holder;
       return {
         disk: storage.space,
         usage: () => cluster.host.usage(),
         scrub: cluster.host.scrubStatus(),
         limitBytes: { file: budget.maxFileBytes, memory: budget.maxMemoryBytes },
-        isFull: { file: service.holder.limits.isFull('file'), memory: service.holder.limits.isFull('memory') },
+        fullness: { file: limits.fullness('file'), memory: limits.fullness('memory') },
+        isFull: { file: limits.isFull('file'), memory: limits.isFull('memory') },
       };
     },
     memory: () => {
@@ -80,7 +84,7 @@ export function createLoadSources(parts: MonitoredParts): LoadSources {
         ),
       ),
     mqtt: parts.mqtt,
-    accountQuotas: () => [...(running()?.service.holder.quotas.usage() ?? [])],
+    accountQuotas: (only) => [...(running()?.service.holder.quotas.usage(only) ?? [])],
     nodes: () => {
       const cluster = running()?.cluster;
       if (cluster?.clustered !== true) return [];
@@ -153,7 +157,7 @@ function metaLeader(cluster: ClusterNode | undefined): string | undefined {
   return contactProblem(cluster, status) === undefined ? status.leader : undefined;
 }
 
-function streamLoad(node: RunningJetStream, assignment: StreamAssignment): StreamLoad {
+export function streamLoad(node: RunningJetStream, assignment: StreamAssignment): StreamLoad {
   const { account, name, storage, members, group, createdUs } = assignment;
   const { cluster, service } = node;
   const local = service.streams.get(group);
@@ -194,9 +198,16 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     dropped: dropped && { ...dropped, secondsAgo: secondsBetween(dropped.lastUs, instance.runtime.wallUs()) },
     followers: leads && status.peers.length > 0 ? followerLoads(cluster, status) : NO_FOLLOWERS,
     origins: leads ? originLoads(local) : NO_ORIGINS,
-    consumers: () => consumerLoads(node, local, consumers.led()),
-    recordedConsumers: () => consumerLoads(node, local, recordedInfos(local)),
+    consumers: () => consumerLoads(local, consumers.led()),
+    recordedConsumers: () => consumerLoads(local, recordedInfos(local)),
     progress: (consumer?: string) => consumers.progress(consumer),
+    refusals: () =>
+      [...instance.refusals]
+        .filter(([errCode]) => isFaultOfStream(errCode))
+        .map(([, { description, atUs }]) => ({
+          reason: description,
+          secondsAgo: secondsBetween(atUs, instance.runtime.wallUs()),
+        })),
     strandedJobs: () => (leads && !assignment.name.startsWith(MQTT_STREAM_PREFIX) ? strandedJobs(local) : undefined),
     inspect: (consumer: string, limit: number) => inspected(node, local, consumer, limit),
     info: () => streamDocument(node, local),
@@ -208,14 +219,8 @@ function secondsBetween(timeUs: number, nowUs: number): number {
   return Math.max(0, Math.floor((nowUs - timeUs) / 1e6));
 }
 
-function* consumerLoads(
-  { service }: RunningJetStream,
-  { assignment, consumers }: LocalStream,
-  infos: Iterable<ConsumerInfo>,
-): Iterable<ConsumerLoad> {
-  const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
-  const { runtime } = service.requests.backend;
-  for (const info of infos) yield consumerLoad(info, consumers, isOfBroker, runtime.wallUs());
+function* consumerLoads(local: LocalStream, infos: Iterable<ConsumerInfo>): Iterable<ConsumerLoad> {
+  for (const info of infos) yield consumerLoad(local, info);
 }
 
 function* recordedInfos({ consumers }: LocalStream): Iterable<ConsumerInfo> {
@@ -272,7 +277,10 @@ function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[]
   }));
 }
 
-function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: boolean, nowUs: number): ConsumerLoad {
+export function consumerLoad(local: LocalStream, info: ConsumerInfo): ConsumerLoad {
+  const { assignment, instance, consumers, leaderSinceUs = 0 } = local;
+  const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
+  const nowUs = instance.runtime.wallUs();
   const { config, workers, dropped } = info;
   const isPush = config.deliverSubject !== '';
   const hasPace = config.jobs?.rate !== undefined || config.replayPolicy === 'original';
@@ -286,6 +294,10 @@ function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: bo
     name: info.name,
     createdUs: info.createdUs,
     isLasting,
+    isTransient: config.inactiveThresholdMs > 0 && config.inactiveThresholdMs < LASTING_AFTER_MS,
+    isOfBroker,
+    keepsFinished: instance.config.retention === 'limits',
+    unmatchedFilter: isOfBroker ? undefined : unmatchedFilter(instance.config, config.filterSubjects),
     isPaused: (config.pauseUntilUs ?? 0) > nowUs,
     isPush,
     isBound: info.pushBound,
@@ -296,10 +308,13 @@ function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: bo
     deliveredUs: info.delivered.lastActiveUs ?? info.createdUs,
     ackedUs: Math.max(info.ackFloor.lastActiveUs ?? info.createdUs, workers?.inProgressUs ?? 0),
     putOffUs: workers?.putOffUs ?? 0,
+    retryingSinceUs: workers?.retryingSinceUs ?? 0,
+    servingSinceUs: Math.max(leaderSinceUs, config.pauseUntilUs ?? 0),
     pending: info.numPending,
     ackPending: info.numAckPending,
     overdue: workers?.numOverdue ?? 0,
     redelivered: info.numRedelivered,
+    exhausted: workers?.numExhausted ?? 0,
     waiting: info.numWaiting,
     maxAckPending: config.maxAckPending,
     deliveredSeq: info.delivered.streamSeq,
@@ -309,8 +324,16 @@ function consumerLoad(info: ConsumerInfo, consumers: ConsumerSet, isOfBroker: bo
     oldestOpenSeconds: ages?.oldestOpenUs && secondsSince(ages.oldestOpenUs),
     oldestUndeliveredSeconds: ages?.oldestUndeliveredUs && secondsSince(ages.oldestUndeliveredUs),
     heldSeconds: ages?.longestHeldMs && Math.floor(ages.longestHeldMs / 1000),
+    mostTried: ages?.mostTried,
     jobs: jobLoad(info),
   };
+}
+
+/** Mirrors, sources and transforms store other subjects than those on which the stream listens. */
+function unmatchedFilter(stream: StreamConfig, filters: readonly string[]): string | undefined {
+  const { subjects, mirror, sources, subjectTransform } = stream;
+  if (subjects.length === 0 || (mirror ?? sources[0] ?? subjectTransform) !== undefined) return undefined;
+  return filters.find((filter) => !subjects.some((subject) => subjectsCollide(filter, subject)));
 }
 
 /** The broker's consumers are all durable. Those of clean sessions are the only ones with neither attempts nor a group. */

@@ -16,12 +16,12 @@ export function strandedJobs({ instance, consumers }: LocalStream): StrandedJobs
   const infos = [...consumers.led()];
   // A new leader has not started its consumers yet.
   if (infos.length < consumerCount) return undefined;
-  const exhausted = new Map<string, number>();
+  let exhausted = 0;
   // A schedule needs no consumer: the stream publishes its job when that is due.
   let rest = messages - instance.schedules.size;
-  for (const { name, numPending, numAckPending, jobs, workers } of infos) {
+  for (const { numPending, numAckPending, jobs, workers } of infos) {
     const given = workers?.numExhausted ?? 0;
-    if (given > 0) exhausted.set(name, given);
+    exhausted += given;
     rest -= numPending + numAckPending + (jobs?.numDead ?? 0) + given;
   }
   // The rest also has jobs that were just acked, and are about to be removed. So it counts only if nothing was acked for

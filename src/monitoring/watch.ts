@@ -1,8 +1,4 @@
-/**
- * Remembers the counters of streams and consumers from one look to the next, to compute their message rates and how
- * long a consumer has been stuck.
- */
-import { hasDueWork, isRetrying } from './due-work.ts';
+/** Remembers the counters of streams and consumers from one look to the next, to compute their message rates. */
 import type { ConsumerLoad } from './loads.ts';
 import { MIN_RATE_INTERVAL_MS } from './time-limits.ts';
 
@@ -17,9 +13,6 @@ export interface Track {
   isShown: boolean;
   counter: number;
   countedMs: number;
-  progress: number;
-  /** Undefined: it makes progress. */
-  stuckSinceMs: number | undefined;
   look: number;
   consumers: Map<string, Track> | undefined;
 }
@@ -44,18 +37,6 @@ export class Watch {
     return this.#seen(stream.consumers, name, deliveredSeq);
   }
 
-  /** Returns for how long work has been due while the consumer neither delivered a new message nor got an ack. */
-  stuckSeconds(track: Track, load: ConsumerLoad): number {
-    const { deliveredSeq, ackFloorSeq, ackPending, ackedUs, jobs } = load;
-    // Grows with each new delivery and with each new acknowledgement. Passing over a message is neither.
-    const position = 2 * (deliveredSeq - (jobs?.order?.passedOver ?? 0)) + ackFloorSeq - ackPending;
-    const progress = isRetrying(load) ? ackedUs : ackedUs + position;
-    if (!hasDueWork(load)) track.stuckSinceMs = undefined;
-    else if (track.stuckSinceMs === undefined || track.progress !== progress) track.stuckSinceMs = this.#nowMs;
-    track.progress = progress;
-    return track.stuckSinceMs === undefined ? 0 : (this.#nowMs - track.stuckSinceMs) / 1000;
-  }
-
   /** Ends the examination. Streams and consumers that were not examined no longer exist. */
   end(): void {
     this.#forget(this.#streams);
@@ -74,8 +55,6 @@ export class Watch {
         isShown: false,
         counter,
         countedMs: this.#nowMs,
-        progress: 0,
-        stuckSinceMs: undefined,
         look: 0,
         consumers: undefined,
       };

@@ -44,7 +44,7 @@ export {
   type FrontEndOptions,
 } from './front-end.ts';
 export { closeSurplus, reviewLogins } from './login-review.ts';
-export type { LoginRefusal, PublishRefusal, RefusalCounts } from './refusal-counts.ts';
+export { isFaultOfStream, type LoginRefusal, type PublishRefusal, type RefusalCounts } from './refusal-counts.ts';
 export {
   type AuthenticationAttempt,
   type AuthenticationOutcome,

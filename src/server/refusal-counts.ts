@@ -55,6 +55,8 @@ const REFUSED_BY_STREAM: Readonly<Record<number, PublishRefusal>> = {
   10193: 'expectation',
 };
 
+const BATCH_INTERRUPTED = [10176, 10208];
+
 const ERROR_REPLY = '{"error":';
 const ERROR_CODE = '"err_code":';
 
@@ -74,6 +76,12 @@ export class RefusalCounts {
     const code = Number.parseInt(reply.slice(reply.indexOf(ERROR_CODE) + ERROR_CODE.length), 10);
     this.publishes[REFUSED_BY_STREAM[code] ?? 'other']++;
   }
+}
+
+/** False for an unmet expectation, and for what follows from an election, such as the end of a batch. */
+export function isFaultOfStream(errCode: number): boolean {
+  const reason = REFUSED_BY_STREAM[errCode];
+  return reason !== 'expectation' && reason !== 'no_leader' && !BATCH_INTERRUPTED.includes(errCode);
 }
 
 function zeros<Key extends string>(keys: readonly Key[]): Record<Key, number> {

@@ -1,5 +1,5 @@
 /** The web console over HTTP: its page and data without a browser, and the actions of logged-in users. */
-import type { ConsumerRow, StreamRow, View } from '../../src/console/shapes.ts';
+import type { Condition, ConsumerRow, StreamRow, View } from '../../src/console/shapes.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Logger, silentLogger } from '../../src/base/logger.ts';
@@ -168,8 +168,10 @@ test('servers are shown with their health and its reasons', async () => {
   const behind = streamLoad('S<b>', { replica: replicaLoad({ problem: 'no leader' }), leader: undefined });
   await withConsole({ from: sources(loads({ streams: () => [behind], nodes: () => [] })) }, async ({ get }) => {
     const [server] = await rowsOf(await get('/console/data/servers'));
-    assert.deepEqual(server?.['reasons'], ['$G > S<b>: no leader']);
-    assert.deepEqual([server['name'], server['connections'], server['leaderless']], ['n1', 3, 1]);
+    const [{ label, advice }] = server!['conditions'] as [Condition];
+    assert.equal(label, '1 replica unhealthy');
+    assert.match(advice, /^\$G > S<b>: no leader\. /);
+    assert.deepEqual([server?.['name'], server?.['connections'], server?.['leaderless']], ['n1', 3, 1]);
   });
 });
 
@@ -255,7 +257,7 @@ test('the consumers of a stream without a leader stay in the list', async () => 
   await withConsole({ from }, async ({ get }) => {
     const { rows } = (await (await get('/console/data/consumers')).json()) as View<ConsumerRow>;
     assert.deepEqual(
-      rows.map(({ name, condition }) => [name, condition.label]),
+      rows.map(({ name, conditions }) => [name, conditions[0]?.label]),
       [['stuck', 'no leader']],
     );
   });
@@ -386,19 +388,19 @@ test('the first view of consumers has those in trouble first, each with its caus
   const consumers = () => [
     consumerLoad('a-idle', longAgo),
     consumerLoad('b-busy', { pending: 9, ackPending: 1, deliveries: 5 }),
-    consumerLoad('c-retrying', { ackPending: 1, redelivered: 1, deliveries: 2 }),
+    consumerLoad('c-retrying', { ackPending: 1, redelivered: 1, deliveries: 3, mostTried: { seq: 7, attempts: 3 } }),
     consumerLoad('d-deserted', { pending: 9, deliveries: 5, ...longAgo }),
     consumerLoad('e-poisoned', { pending: 9, ackPending: 1, redelivered: 1, isAtAckLimit: true, ackedUs: 0 }),
   ];
   const from = sources(loads({ streams: () => [streamLoad('S', { replica: replicaLoad({ consumers }) })] }));
   return withConsole({ from }, async ({ get }) => {
-    const rows = await rowsOf(await get('/console/data/consumers'));
+    const { rows } = (await (await get('/console/data/consumers')).json()) as View<ConsumerRow>;
     assert.deepEqual(
-      rows.map(({ name, condition }) => [name, (condition as { readonly label: string }).label]),
+      rows.map(({ name, conditions, activity }) => [name, conditions[0]?.label ?? activity]),
       [
         ['d-deserted', 'no worker'],
         ['e-poisoned', 'ack limit reached'],
-        ['c-retrying', 'redelivering'],
+        ['c-retrying', 'redelivering message 7, attempt 3'],
         ['a-idle', 'up to date'],
         ['b-busy', 'working'],
       ],

@@ -183,23 +183,6 @@ test('a failing origin has its series beside any number of others with its name'
   assert.deepEqual([of('failing', 29), of('lag_messages', 29), of('failing', 0)], [1, 5, 0]);
 });
 
-test('a consumer is stuck while messages wait and nothing is delivered or acknowledged', async () => {
-  const surveyor = new Surveyor(new SystemRuntime());
-  const stuckSeconds = async (atSeconds: number, consumer: Parameters<typeof consumerLoad>[1]): Promise<number> => {
-    const replica = replicaLoad({ consumers: () => [consumerLoad('C', consumer)] });
-    const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
-    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]![1].stuckSeconds;
-  };
-  assert.equal(await stuckSeconds(0, { pending: 5, deliveredSeq: 1, ackPending: 1 }), 0);
-  assert.equal(await stuckSeconds(100, { pending: 5, deliveredSeq: 1, ackPending: 1 }), 100);
-  // One more message is delivered, then the same one is acknowledged.
-  assert.equal(await stuckSeconds(110, { pending: 4, deliveredSeq: 2, ackPending: 2 }), 0);
-  assert.equal(await stuckSeconds(120, { pending: 4, deliveredSeq: 2, ackPending: 1 }), 0);
-  assert.equal(await stuckSeconds(130, { pending: 4, deliveredSeq: 2, ackPending: 1 }), 10);
-  assert.equal(await stuckSeconds(140, { pending: 4, deliveredSeq: 2, ackPending: 1, isPaused: true }), 0);
-  assert.equal(await stuckSeconds(150, { pending: 0, deliveredSeq: 2, ackPending: 1 }), 0);
-});
-
 test('a job queue has series for its features, and the key that fills its window is named', async () => {
   const exposed = await scrape(everything);
   assert.equal(valueOf(exposed, 'millrace_consumer_fullest_key_messages', { key: '[REDACTED]' }), 6);
@@ -209,22 +192,6 @@ test('a job queue has series for its features, and the key that fills its window
   const replica = replicaLoad({ consumers: () => [consumerLoad('PLAIN')] });
   const { text } = await scrape(sources(loads({ streams: () => [streamLoad('S', { replica })] })));
   assert.doesNotMatch(text, /millrace_consumer_(dead|delayed|order|passed|blocked|fullest)/);
-});
-
-test('passing over a message is no progress of a consumer, and delivering it later is', async () => {
-  const surveyor = new Surveyor(new SystemRuntime());
-  const stuckSeconds = async (atSeconds: number, deliveredSeq: number, passedOver: number): Promise<number> => {
-    const jobs = { ...JOBS, order: { ...JOBS.order, passedOver } };
-    const replica = replicaLoad({
-      consumers: () => [consumerLoad('C', { pending: passedOver + 1, deliveredSeq, jobs })],
-    });
-    const from = loads({ streams: () => [streamLoad('S', { id: 1, replica })] });
-    return (await surveyor.survey(from, atSeconds * 1000)).consumers[0]![1].stuckSeconds;
-  };
-  assert.deepEqual(
-    [await stuckSeconds(0, 5, 4), await stuckSeconds(10, 6, 5), await stuckSeconds(20, 6, 4)],
-    [0, 10, 0],
-  );
 });
 
 test('10,000 streams make less than 1 MiB, and those in trouble and the busiest have series', SECOND_TIER, async () => {
@@ -241,9 +208,9 @@ test('10,000 streams make less than 1 MiB, and those in trouble and the busiest 
     },
   });
   const surveyor = new Surveyor(new SystemRuntime());
-  await surveyor.survey(from, 0);
+  await surveyor.survey(sources(from), 0);
   lastSeqs.set('S7777', 1_000);
-  const { streams, consumers, totals } = await surveyor.survey(from, 60_000);
+  const { streams, consumers, totals } = await surveyor.survey(sources(from), 60_000);
   assert.equal(streams.length, 1_000);
   assert.equal(totals.streamsWithoutSeries, 9_000);
   assert.equal(streams[0]![0]['stream'], 'S9999');

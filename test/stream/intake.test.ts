@@ -16,7 +16,7 @@ import type { MessageRewriter } from '../../src/stream/publish/message-rewriter.
 import { SplitSubmission } from '../../src/stream/publish/split-submission.ts';
 import { baseConfig, encodeHeaders, encodeMessages, FakeRuntime, type Publish } from './stream-fixture.ts';
 
-const replies = new PublishReplies('S', undefined);
+const replies = new PublishReplies('S', undefined, new FakeRuntime());
 
 function draftOf(message: Publish): MessageDraft {
   const view = emptyMessageView();

@@ -2,11 +2,13 @@
  * The console's first page: traffic and backlog, the servers with their health, and the streams and consumers in
  * trouble.
  */
-import type { ConsumerRow, ReplicaRow, ServerRow, Severity, SilentServerRow, StreamRow, View } from '../shapes.ts';
+import type { ConsumerRow, ReplicaRow, ServerRow, SilentServerRow, StreamRow, View } from '../shapes.ts';
 import { Charts } from '../parts/charts.ts';
 import {
+  adviceBoxes,
   button,
   chip,
+  conditionChips,
   element,
   factItems,
   heading,
@@ -95,22 +97,18 @@ function summary(
   );
   const chips = [
     stopped > 0 ? chip(`${countOf(stopped, 'stream')} stopped`, 'bad') : undefined,
-    troubleChip('server', servers, (server) => ('atMs' in server && isHealthy(server) ? [] : ['bad'])),
+    troubleChip('server', servers),
     trouble > 0 ? chip(`${countOf(trouble, 'stream')} in trouble`, isBad ? 'bad' : 'warn') : undefined,
-    troubleChip('consumer', consumers, ({ condition }) => [condition.severity]),
+    troubleChip('consumer', consumers),
   ].filter((each) => each !== undefined);
   return chips.length > 0 ? chips : [chip('healthy', 'good')];
 }
 
-function troubleChip<Row>(
-  noun: string,
-  { rows, counts }: View<Row>,
-  severitiesOf: (row: Row) => readonly Severity[],
-): HTMLElement | undefined {
-  const troubled = rows.map(severitiesOf).filter((severities) => severities.some((each) => each !== 'good'));
-  if (troubled.length === 0) return undefined;
-  const text = `${countOf(Math.max(troubled.length, counts.trouble), noun)} in trouble`;
-  return chip(text, troubled.flat().includes('bad') ? 'bad' : 'warn');
+function troubleChip(noun: string, { rows, counts }: View<SilentServerRow | ConsumerRow>): HTMLElement | undefined {
+  const worst = rows.map(({ conditions }) => conditions[0]?.severity ?? 'note').filter((each) => each !== 'note');
+  if (worst.length === 0) return undefined;
+  const text = `${countOf(Math.max(worst.length, counts.trouble), noun)} in trouble`;
+  return chip(text, worst.includes('bad') ? 'bad' : 'warn');
 }
 
 function moveMetaLeader(): Promise<void> {
@@ -121,7 +119,7 @@ function moveMetaLeader(): Promise<void> {
 }
 
 function card(server: ServerRow | SilentServerRow, rates: Rates): HTMLElement {
-  const { name, version, reasons } = server;
+  const { name, version, conditions } = server;
   const known = 'atMs' in server ? server : undefined;
   const state = healthChip(server);
   return element(
@@ -134,18 +132,13 @@ function card(server: ServerRow | SilentServerRow, rates: Rates): HTMLElement {
       element('span', {}, state, known?.isMetaLeader === true && chip('meta leader')),
     ),
     known === undefined ? element('p', { class: 'faint' }, `Version ${version}`) : serverFacts(known, rates),
-    known?.isFull === true && element('p', { class: 'bad' }, 'Storage is full: publishes are refused.'),
-    reasons.length > 0 && element('ul', { class: 'reasons' }, ...reasons.map((reason) => element('li', {}, reason))),
+    ...adviceBoxes(conditions),
   );
-}
-
-function isHealthy({ reasons, isFull }: ServerRow): boolean {
-  return reasons.length === 0 && !isFull;
 }
 
 function healthChip(server: ServerRow | SilentServerRow): HTMLElement {
   if (!('atMs' in server)) return chip(server.isUp ? 'no answer' : 'offline', 'bad');
-  return isHealthy(server) ? chip('healthy', 'good') : chip('unhealthy', 'bad');
+  return conditionChips(server.conditions);
 }
 
 function serverFacts(server: ServerRow, rates: Rates): HTMLElement {

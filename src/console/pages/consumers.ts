@@ -66,7 +66,7 @@ function columns(rates: Rates, isOfOneStream: boolean): SortableColumn<ConsumerR
   return [
     { title: 'Consumer', kind: 'name', sort: 'name', cell: (row) => link(consumerAddress(nameOf(row)), row.name) },
     ...(isOfOneStream ? [] : streamColumns),
-    { title: 'State', kind: 'state', cell: ({ condition }) => conditionChips([condition]) },
+    { title: 'State', kind: 'state', cell: ({ conditions, activity }) => conditionChips(conditions, activity) },
     {
       title: 'Delivered',
       kind: 'number',

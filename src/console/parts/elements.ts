@@ -62,15 +62,20 @@ export function chip(text: string, kind = 'faint'): HTMLElement {
   return element('span', { class: `chip ${kind}` }, text);
 }
 
-export function conditionChips(conditions: readonly Condition[]): HTMLElement {
-  return element('span', {}, ...conditions.map(({ label, severity }) => chip(label, severity)));
+export function conditionChips(conditions: readonly Condition[], whenNone = 'healthy'): HTMLElement {
+  if (conditions.length === 0) return element('span', {}, chip(whenNone, 'good'));
+  return element('span', {}, ...conditions.map((condition) => chip(condition.label, colourOf(condition))));
 }
 
 /** Returns a box for each condition that comes with advice. */
 export function adviceBoxes(conditions: readonly Condition[]): HTMLElement[] {
-  return conditions.flatMap(({ severity, advice }) =>
-    advice === undefined ? [] : [element('p', { class: `advice ${severity}` }, advice)],
-  );
+  return conditions
+    .filter(({ advice }) => advice !== '')
+    .map((condition) => element('p', { class: `advice ${colourOf(condition)}` }, condition.advice));
+}
+
+function colourOf({ severity }: Condition): string {
+  return severity === 'note' ? 'faint' : severity;
 }
 
 export function link(href: string, text: string): HTMLElement {

@@ -5,7 +5,7 @@ import { fromByteString } from '../../base/text/byte-string.ts';
 import type { KeyOrder } from '../order/key-order.ts';
 import type { PullQueue } from '../pull/pull-queue.ts';
 import type { Ledger } from '../state/ledger.ts';
-import type { ConsumerInspection } from '../types.ts';
+import type { ConsumerAges, ConsumerInspection } from '../types.ts';
 import type { CoreEnvironment } from './environment.ts';
 
 export function inspect(
@@ -61,6 +61,12 @@ export function longestHeldMs(ledger: Ledger, nowMs: number): number | undefined
     if (isEarlier && isHeld(ledger, pending.seqAt(at))) sinceMs = pending.attemptMsAt(at);
   }
   return sinceMs === Infinity ? undefined : Math.max(0, nowMs - sinceMs);
+}
+
+export function mostTried({ state: { pending } }: Ledger): ConsumerAges['mostTried'] {
+  let most = pending.head;
+  for (let at = most; at < pending.tail; at++) if (pending.attemptsAt(at) > pending.attemptsAt(most)) most = at;
+  return pending.size === 0 ? undefined : { seq: pending.seqAt(most), attempts: pending.attemptsAt(most) };
 }
 
 /** False if the pending message `seq` waits for its next attempt. */

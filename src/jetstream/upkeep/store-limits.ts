@@ -48,6 +48,12 @@ export class StoreLimits {
     return this.#isLow(storage) || this.#availableBytes(storage) <= 0;
   }
 
+  /** How much of the configured limit the streams take, from 0 to 1. Undefined: this kind of storage is turned off. */
+  fullness(storage: Storage): number | undefined {
+    const limitBytes = this.#limitBytes(storage);
+    return limitBytes > 0 ? this.#options.totals.held(storage) / limitBytes : undefined;
+  }
+
   /** The limits for one stream. They apply while this node leads it. */
   gate(stream: {
     readonly account: string;
@@ -114,8 +120,12 @@ export class StoreLimits {
   }
 
   #availableBytes(storage: Storage): number {
-    const { totals, serverLimits, hasFileLimit } = this.#options;
-    const maxFileBytes = hasFileLimit ? serverLimits.maxFileBytes : Infinity;
-    return (storage === 'file' ? maxFileBytes : serverLimits.maxMemoryBytes) - totals.held(storage);
+    return this.#limitBytes(storage) - this.#options.totals.held(storage);
+  }
+
+  #limitBytes(storage: Storage): number {
+    const { serverLimits, hasFileLimit } = this.#options;
+    if (storage === 'memory') return serverLimits.maxMemoryBytes;
+    return hasFileLimit ? serverLimits.maxFileBytes : Infinity;
   }
 }

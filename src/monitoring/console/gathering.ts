@@ -1,8 +1,10 @@
 /** Builds the console's views of the whole cluster, by asking each server for its part and combining the parts. */
+import { condition } from '../../base/api/conditions.ts';
 import { Cache } from '../../base/collections/cache.ts';
 import { reportIfBug } from '../../base/caught-bugs.ts';
 import { VIEW_FRESH_MS } from '../time-limits.ts';
-import { RANKS } from './conditions.ts';
+import { forOlderPeer, fromOlderPeer } from './older-rows.ts';
+import { RANKS } from './ranks.ts';
 import type { RowState } from '../../console/shapes.ts';
 import type { Row, ViewPart, ViewRequest } from './view-request.ts';
 import { firstRows, viewRequest } from './view-request.ts';
@@ -51,7 +53,8 @@ export class Gathering {
       return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
     };
     const request = viewRequest(text('view'), text);
-    return Buffer.from(JSON.stringify(request === undefined ? EMPTY : await this.#views.collect(request)));
+    const part = request === undefined ? EMPTY : await this.#views.collect(request);
+    return Buffer.from(JSON.stringify({ ...part, rows: part.rows.map(forOlderPeer) }));
   }
 
   /** Like `view`, but never reuses an earlier result. */
@@ -65,7 +68,13 @@ export class Gathering {
     const silent = others.filter(({ name }) => !covered.has(name));
     const absent: Row[] =
       request.view === 'servers'
-        ? silent.map(({ name, version, isUp }) => ({ name, version, isUp, reasons: [], rank: RANKS.bad }))
+        ? silent.map(({ name, version, isUp }) => ({
+            name,
+            version,
+            isUp,
+            conditions: [condition('node_silent', {})],
+            rank: RANKS.bad,
+          }))
         : [];
     const countOf = (state: RowState): number => parts.reduce((sum, { counts }) => sum + (counts?.[state] ?? 0), 0);
     return {
@@ -78,7 +87,8 @@ export class Gathering {
 
   async #ask(node: string, body: Buffer): Promise<ViewPart | undefined> {
     try {
-      return JSON.parse((await this.#peers.ask(node, body)).toString('utf8')) as ViewPart;
+      const part = JSON.parse((await this.#peers.ask(node, body)).toString('utf8')) as ViewPart;
+      return { ...part, rows: part.rows.map(fromOlderPeer) };
     } catch (error) {
       reportIfBug(error);
       // The server is down or too busy. The page says which servers are missing.

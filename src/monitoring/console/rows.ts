@@ -1,34 +1,33 @@
 /** Builds the rows in which the console describes a server, a stream, a consumer or a connection. */
+import { condition, worstFirst } from '../../base/api/conditions.ts';
 import { formatAddress } from '../../base/text/address.ts';
 import { formatRfc3339 } from '../../base/time/rfc3339.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
-import { healthOfNode } from '../documents/healthz.ts';
+import { consumerConditions, nodeConditions, replicaTrouble, streamConditions } from '../conditions/index.ts';
 import type { ConsumerLoad, StrandedJobs, StreamLoad } from '../loads.ts';
 import type { MonitoringSources } from '../sources.ts';
-import { CONSUMER_STOPPED, consumerCondition, RANKS, secondsWithoutProgress, streamConditions } from './conditions.ts';
-import type { ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
+import type { Condition, ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
 import type { MessageRates } from './connection-rates.ts';
 import type { Row } from './view-request.ts';
-import { withWorkCondition } from './work-conditions.ts';
+import { rankOf, RANKS } from './ranks.ts';
 
-const MAX_REASONS = 20;
 /** A client with this many bytes waiting for it reads too slowly. */
 const SLOW_PENDING_BYTES = 1024 * 1024;
 
 export async function serverRow(sources: MonitoringSources): Promise<Row> {
   const { identity } = sources;
   const slice = new SliceClock(sources.runtime);
-  const own = healthOfNode(sources.readiness());
-  const reasons = own === undefined ? [] : [own];
+  const troubles: string[] = [];
   const counts = { streams: 0, led: 0, leaderless: 0, consumers: 0, fileBytes: 0, memoryBytes: 0 };
-  for (const { account, name, storage, isHere, leader, replica, whyClosed } of sources.streams()) {
+  for (const stream of sources.streams()) {
     if (slice.isOver()) await slice.next();
+    const { storage, isHere, leader, replica } = stream;
     if (leader === undefined) counts.leaderless++;
     if (!isHere) continue;
-    const problem = replica === undefined ? whyClosed : replica.problem;
-    if (problem !== undefined && reasons.length < MAX_REASONS) reasons.push(`${account} > ${name}: ${problem}`);
+    const trouble = replicaTrouble(stream);
+    if (trouble !== undefined) troubles.push(trouble);
     if (replica === undefined) continue;
     counts.streams++;
     if (replica.role === 'leader') {
@@ -39,18 +38,17 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
   }
   const { inClientMsgs, outClientMsgs, inClientBytes, outClientBytes } = sources.traffic();
   const storage = sources.storage();
-  const isFull = storage?.isFull.file === true || storage?.isFull.memory === true;
+  const conditions = nodeConditions(sources, troubles);
   return {
     name: identity.serverName,
     version: sources.version,
     isUp: true,
     consoleUrl: consoleUrl(sources),
     isMetaLeader: sources.metaLeader()?.name === identity.serverName,
-    reasons,
+    conditions,
     ...counts,
     fileLimitBytes: storage?.limitBytes.file,
     memoryLimitBytes: storage?.limitBytes.memory,
-    isFull,
     diskFreeBytes: storage?.disk?.freeBytes,
     diskTotalBytes: storage?.disk?.totalBytes,
     connections: sources.connectionCount(),
@@ -61,7 +59,7 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
     residentBytes: memoryUsage().rss,
     uptimeSeconds: Math.floor((sources.nowUs() - identity.startedUs) / 1e6),
     atMs: Date.now(),
-    rank: reasons.length > 0 || isFull ? RANKS.bad : 0,
+    rank: rankOf(conditions),
   } satisfies ServerRow;
 }
 
@@ -78,10 +76,15 @@ function consoleUrl(sources: MonitoringSources): string | undefined {
   return address && `${monitoring.secure ? 'https' : 'http'}://${address}${monitoring.basePath}/console`;
 }
 
-/** `down`: the servers that this one can't reach. */
-export function streamRow(stream: StreamLoad, rate: number, down: ReadonlySet<string>): Row {
+/** `down`: the servers that this one can't reach. `shared`: the conditions that the stream shares with its node. */
+export function streamRow(
+  stream: StreamLoad,
+  rate: number,
+  down: ReadonlySet<string>,
+  shared: readonly Condition[],
+): Row {
   const { account, name, storage, members, leader, replica } = stream;
-  const conditions = streamConditions(stream);
+  const conditions = silence(stream) ?? worstFirst([...streamConditions(stream, replica?.strandedJobs()), ...shared]);
   return {
     account,
     name,
@@ -102,8 +105,14 @@ export function streamRow(stream: StreamLoad, rate: number, down: ReadonlySet<st
       refusesWhenFull: replica.refusesWhenFull,
     }),
     atMs: Date.now(),
-    rank: leader === undefined ? RANKS.stopped : Math.max(...conditions.map(({ severity }) => RANKS[severity])) + rate,
+    rank: leader === undefined ? RANKS.stopped : rankOf(conditions) + rate,
   } satisfies StreamRow;
+}
+
+/** A server describes a stream that it doesn't lead only if no leader has answered. */
+function silence({ leader, replica }: StreamLoad): Condition[] | undefined {
+  if (leader === undefined) return [condition('no_leader', {})];
+  return replica?.role === 'leader' ? undefined : [condition('leader_silent', {})];
 }
 
 function replicaState(name: string, { leader, replica }: StreamLoad, down: ReadonlySet<string>): ReplicaRow {
@@ -122,7 +131,7 @@ function replicaState(name: string, { leader, replica }: StreamLoad, down: Reado
 }
 
 export function consumerRow(
-  { account, name: stream, leader, createdUs }: StreamLoad,
+  of: StreamLoad,
   load: ConsumerLoad,
   {
     rate,
@@ -130,20 +139,19 @@ export function consumerRow(
     stranded,
   }: { readonly rate: number; readonly nowUs: number; readonly stranded: StrandedJobs | undefined },
 ): Row {
-  const stuckSeconds = secondsWithoutProgress(load, nowUs);
-  const condition =
-    leader === undefined ? CONSUMER_STOPPED : withWorkCondition(consumerCondition(load, nowUs, stranded), load);
-  const rank = RANKS[condition.severity] + rate;
+  const { account, name: stream, createdUs } = of;
+  const conditions = silence(of) ?? consumerConditions(load, nowUs, stranded);
+  const working = load.pending + load.ackPending > 0 ? 'working' : 'up to date';
   const identity = { created: formatRfc3339(createdUs), consumerCreated: formatRfc3339(load.createdUs) };
   return {
     account,
     stream,
     ...identity,
     ...load,
-    stuckSeconds,
-    condition,
+    conditions,
+    activity: load.isAbsentDevice ? 'device away' : working,
     atMs: Date.now(),
-    rank,
+    rank: rankOf(conditions) + rate,
   } satisfies ConsumerRow;
 }
 

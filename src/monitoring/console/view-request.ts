@@ -1,5 +1,5 @@
 /** Parses a request for one of the console's views, and defines the form in which servers exchange it. */
-import { stateOf } from './conditions.ts';
+import { stateOf } from './ranks.ts';
 import type { RowState, ViewName } from '../../console/shapes.ts';
 
 const VIEWS: readonly ViewName[] = [

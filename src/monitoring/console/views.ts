@@ -5,6 +5,7 @@
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import { isSubjectSubset } from '../../base/matching/subjects.ts';
 import { formatAddress } from '../../base/text/address.ts';
+import { sharedWith } from '../conditions/index.ts';
 import type { ConnectionFacts } from '../connection-facts.ts';
 import type { History } from '../history/index.ts';
 import type { StreamLoad } from '../loads.ts';
@@ -79,6 +80,7 @@ export class Views {
     const rows: Row[] = [];
     const slice = new SliceClock(this.#sources.runtime);
     const down = new Set(this.#sources.nodes().flatMap(({ name, isUp }) => (isUp ? [] : [name])));
+    const shared = sharedWith(this.#sources);
     const watch = this.#watches.streams;
     watch.begin(performance.now());
     for (const stream of this.#sources.streams()) {
@@ -88,7 +90,8 @@ export class Views {
       const rate = isLedHere ? watch.stream(stream.id, replica.lastSeq).rate : 0;
       const isOurs = isLedHere || isUnreported(stream, covered);
       const isAsked = request.stream === '' ? name.startsWith(request.prefix) : name === request.stream;
-      if (isOurs && isAsked && matches(request, account, [name])) rows.push(streamRow(stream, rate, down));
+      if (isOurs && isAsked && matches(request, account, [name]))
+        rows.push(streamRow(stream, rate, down, shared(stream)));
     }
     watch.end();
     return rows;

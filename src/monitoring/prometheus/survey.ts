@@ -1,13 +1,15 @@
 /**
  * Examines all streams and consumers for a Prometheus scrape. It computes sums over all of them, and chooses a limited
- * number that get their own series: first those with problems, then the busiest. It yields to other work in between.
+ * number that get their own series: first those with conditions, then the busiest. It yields to other work in between.
  */
+import type { LocatedCondition } from '../../base/api/condition.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SliceClock } from '../../base/concurrency/slices.ts';
 import { WITHHELD } from '../../base/text/withheld.ts';
-import { HELD_LONG_S, RECENT_DROP_S, STUCK_AFTER_S } from '../time-limits.ts';
-import type { ConsumerLoad, LoadSources, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
-import { fullness } from '../loads.ts';
+import { STUCK_AFTER_S } from '../time-limits.ts';
+import type { ConsumerLoad, OriginLoad, ReplicaLoad, ReplicaRole, StreamLoad } from '../loads.ts';
+import type { MonitoringSources } from '../sources.ts';
+import { ConditionList, stuckSeconds } from '../conditions/index.ts';
 import { Watch, type Track } from '../watch.ts';
 
 const MAX_STREAMS = 1_000;
@@ -21,6 +23,7 @@ const MAX_NAMED = 100;
 const MAX_STREAM_BYTES = 450 * 1024;
 const MAX_CONSUMER_BYTES = 400 * 1024;
 const MAX_NAMED_BYTES = 25 * 1024;
+const MAX_CONDITION_BYTES = 50 * 1024;
 /** Estimated length of a series: the metric's name, a value, and the characters between them. */
 const SERIES_BYTES = 56;
 const SERIES_PER_STREAM = 5;
@@ -33,14 +36,12 @@ const SMALL_REST_BYTES = 2 * 1024;
 const MAX_ORIGINS = 20;
 /** Estimated length for the names of origins and their labels. */
 const ORIGIN_BYTES = 3 * (SERIES_BYTES + 56);
-/** A stream that is this full gets a series before it refuses messages. */
-const HIGH_FULLNESS = 0.8;
 /**
  * Streams and consumers that had series in the last scrape are preferred by this factor, because each change creates
  * new series in Prometheus.
  */
 const INCUMBENT_WEIGHT = 2;
-/** Added to the weight of those with problems, so that they come before the busiest. */
+/** Added to the weight of those with conditions, so that they come before the busiest. */
 const TROUBLE = 1e12;
 
 type Labels = Readonly<Record<string, string>>;
@@ -53,6 +54,8 @@ export interface Survey {
   readonly leaderless: readonly Labels[];
   /** Labels of the streams whose only replica is on this server. */
   readonly unreplicated: readonly Labels[];
+  /** Labels of the conditions, worst first. */
+  readonly conditions: readonly Labels[];
   readonly totals: Totals;
 }
 
@@ -104,13 +107,14 @@ export class Surveyor {
     this.#runtime = runtime;
   }
 
-  async survey(loads: LoadSources, nowMs: number): Promise<Survey> {
+  async survey(loads: MonitoringSources, nowMs: number): Promise<Survey> {
     const totals = noTotals();
     // Only the chosen ones are described again: to keep all descriptions until then would make the collector copy them.
     const streams: Candidate<number>[] = [];
     const consumers: Candidate<ConsumerItem>[] = [];
     const leaderless: Labels[] = [];
     const unreplicated: Labels[] = [];
+    const list = new ConditionList(loads);
     const slice = new SliceClock(this.#runtime);
     this.#watch.begin(nowMs);
     for (const stream of loads.streams()) {
@@ -122,16 +126,19 @@ export class Surveyor {
       if (stream.isHere && stream.members.length === 1 && unreplicated.length < MAX_NAMED)
         unreplicated.push(streamLabels(stream));
       if (isUnhealthy(stream)) totals.unhealthy++;
+      const isInTrouble = list.addStream(stream);
       if (!hasReplica(stream)) continue;
       addStream(totals, stream);
-      const own = this.#streamCandidate(stream);
-      streams.push(own);
+      const own = this.#watch.stream(stream.id, stream.replica.lastSeq);
+      streams.push({ item: stream.id, track: own, weight: weightOf(own, isInTrouble), size: stream.replica.bytes });
       for (const load of stream.replica.consumers()) {
         if (slice.isOver()) await slice.next();
-        const candidate = this.#consumerCandidate(stream, load, own.track);
+        const track = this.#watch.consumer(own, load);
+        const weight = weightOf(track, list.addConsumer(stream, load));
+        const item = { stream, load, stuckSeconds: Math.floor(stuckSeconds(load, loads.nowUs())) };
         totals.consumers++;
-        if (candidate.item.stuckSeconds >= STUCK_AFTER_S) totals.stuckConsumers++;
-        if (load.isLasting) consumers.push(candidate);
+        if (item.stuckSeconds >= STUCK_AFTER_S) totals.stuckConsumers++;
+        if (load.isLasting) consumers.push({ item, track, weight, size: load.pending });
       }
     }
     this.#watch.end();
@@ -158,29 +165,9 @@ export class Surveyor {
       consumers: shownConsumers.rows,
       leaderless: withinBytes(leaderless, MAX_NAMED_BYTES),
       unreplicated: withinBytes(unreplicated, MAX_NAMED_BYTES),
+      conditions: withinBytes(list.end().conditions.map(conditionLabels), MAX_CONDITION_BYTES),
       totals,
     };
-  }
-
-  #streamCandidate(stream: HostedStream): Candidate<number> {
-    const { replica } = stream;
-    const isInTrouble =
-      stream.leader === undefined ||
-      replica.problem !== undefined ||
-      replica.followers.some(isTroubled) ||
-      (fullness(replica) ?? 0) >= HIGH_FULLNESS ||
-      replica.origins.some((origin) => isFailing(origin) || origin.lag > 0);
-    const track = this.#watch.stream(stream.id, replica.lastSeq);
-    return { item: stream.id, track, weight: weightOf(track, isInTrouble), size: replica.bytes };
-  }
-
-  #consumerCandidate(stream: HostedStream, load: ConsumerLoad, of: Track): Candidate<ConsumerItem> {
-    const track = this.#watch.consumer(of, load);
-    const stuckSeconds = this.#watch.stuckSeconds(track, load);
-    const waitsForAcks = load.maxAckPending > 0 && load.ackPending >= load.maxAckPending;
-    const isStuck = stuckSeconds >= STUCK_AFTER_S || load.unreadableSeq !== undefined;
-    const weight = weightOf(track, isStuck || waitsForAcks || isTroubledQueue(load) || risksWork(load));
-    return { item: { stream, load, stuckSeconds }, track, weight, size: load.pending };
   }
 }
 
@@ -208,14 +195,6 @@ export function isFailing({ error, silentMs }: OriginLoad): boolean {
 
 export function isTroubled({ isOffline, keepsUp }: ReplicaLoad['followers'][number]): boolean {
   return isOffline || !keepsUp;
-}
-
-function isTroubledQueue({ jobs }: ConsumerLoad): boolean {
-  return jobs?.order?.fullestKeyMessages !== undefined || jobs?.deadLetters?.isFailing === true;
-}
-
-function risksWork({ dropped, heldSeconds = 0 }: ConsumerLoad): boolean {
-  return heldSeconds >= HELD_LONG_S || (dropped !== undefined && dropped.secondsAgo < RECENT_DROP_S);
 }
 
 function isUnhealthy({ isHere, replica }: StreamLoad): boolean {
@@ -252,6 +231,10 @@ function noTotals(): Totals {
 
 function streamLabels({ account, name }: StreamLoad): Labels {
   return { account, stream: name };
+}
+
+function conditionLabels({ code, severity, account = '', stream = '', consumer = '' }: LocatedCondition): Labels {
+  return { code, severity, account, stream, consumer };
 }
 
 function seriesBytes(labels: Labels, count: number): number {

@@ -33,6 +33,7 @@ const SERVER_DOCUMENTS: Readonly<Record<string, string>> = {
   ACCOUNTZ: '/accountz',
   JSZ: '/jsz',
   HEALTHZ: '/healthz',
+  CONDITIONZ: '/conditionz',
   EXPVARZ: '/debug/vars',
   IPQUEUESZ: '/ipqueuesz',
   RAFTZ: '/raftz',

@@ -1,16 +1,25 @@
 /** Builds the JSON replies to publishes, except for the plain acknowledgement. */
 import type { ApiError } from '../../base/api/api-errors.ts';
+import type { Runtime } from '../../base/runtime.ts';
+
+/** For each `err_code`, the latest refusal of a publish while this node led the stream. */
+export type Refusals = ReadonlyMap<number, { readonly description: string; readonly atUs: number }>;
 
 export class PublishReplies {
+  readonly #refusals = new Map<number, { readonly description: string; readonly atUs: number }>();
+  readonly refusals: Refusals = this.#refusals;
+  readonly #runtime: Pick<Runtime, 'wallUs'>;
   readonly #stream: string;
   readonly #domain: string;
 
-  constructor(stream: string, domain: string | undefined) {
+  constructor(stream: string, domain: string | undefined, runtime: Pick<Runtime, 'wallUs'>) {
+    this.#runtime = runtime;
     this.#stream = JSON.stringify(stream);
     this.#domain = domain === undefined || domain === '' ? '' : `"domain":${JSON.stringify(domain)},`;
   }
 
   error({ code, errCode, description }: ApiError): string {
+    this.#refusals.set(errCode, { description, atUs: this.#runtime.wallUs() });
     const error = JSON.stringify({ code, err_code: errCode, description });
     return `{"error":${error},"stream":${this.#stream},"seq":0}`;
   }
