@@ -6,8 +6,8 @@ export interface Setting {
   readonly title: string;
   /** Name of the JSON field. One that begins with `millrace.` is a key of the metadata. */
   readonly key: string;
-  /** Without it the value is text. */
-  readonly kind?: 'list' | 'number' | 'bytes' | 'duration';
+  /** Without it the value is text. `filters` is a list, which is in the field `filter_subjects` if it has several. */
+  readonly kind?: 'list' | 'filters' | 'number' | 'bytes' | 'duration';
   readonly choices?: readonly string[];
   /** Shown in the empty field: the default, or an example. */
   readonly hint?: string;
@@ -31,7 +31,7 @@ export const STREAM_SETTINGS: readonly Setting[] = [
 
 export const CONSUMER_SETTINGS: readonly Setting[] = [
   { title: 'Name', key: 'durable_name', isFixed: true, isRequired: true },
-  { title: 'Filter subject', key: 'filter_subject', hint: 'all subjects' },
+  { title: 'Filter subject', key: 'filter_subject', kind: 'filters', hint: 'all subjects, or eu.>, us.>' },
   {
     title: 'Deliver policy',
     key: 'deliver_policy',
@@ -58,7 +58,8 @@ export function formatDuration(nanoseconds: number): string {
 }
 
 export function readSetting(config: Config, { key, kind }: Setting): string {
-  const value = isInMetadata(key) ? metadataOf(config)[key] : config[key];
+  const several = kind === 'filters' ? config['filter_subjects'] : undefined;
+  const value = several ?? (isInMetadata(key) ? metadataOf(config)[key] : config[key]);
   if (Array.isArray(value)) return value.join(', ');
   if (typeof value !== 'number') return typeof value === 'string' ? value : '';
   if (kind === 'duration' || kind === 'bytes') return value > 0 ? formatExactly(value, unitsOf(kind)) : '';
@@ -68,6 +69,11 @@ export function readSetting(config: Config, { key, kind }: Setting): string {
 /** Returns `config` with the setting changed. An empty text removes it. @throws {Error} with a message for the user */
 export function writeSetting(config: Config, { key, kind }: Setting, text: string): Config {
   const value = text === '' ? undefined : parse(text, kind);
+  if (kind === 'filters') {
+    const filters = (value ?? []) as readonly string[];
+    const [one, several] = filters.length > 1 ? [undefined, filters] : [filters[0]];
+    return { ...config, [key]: one, filter_subjects: several };
+  }
   return isInMetadata(key)
     ? { ...config, metadata: { ...metadataOf(config), [key]: value } }
     : { ...config, [key]: value };
@@ -87,7 +93,7 @@ export function editsBetween(shown: Config, edited: Config): ConfigEdit[] {
 
 function parse(text: string, kind: Setting['kind']): unknown {
   if (kind === undefined) return text;
-  if (kind === 'list') return text.split(/[\s,]+/).filter((part) => part !== '');
+  if (kind === 'list' || kind === 'filters') return text.split(/[\s,]+/).filter((part) => part !== '');
   if (kind === 'number') {
     if (!/^(\d+|-1)$/.test(text)) throw new Error('Expected a whole number, or -1 for no limit');
     return Number(text);

@@ -69,7 +69,7 @@ export function viewRequest(view: string, parameter: (name: string) => string | 
   const limit = Math.trunc(Number(text('limit'))) || DEFAULT_LIMIT;
   return {
     view: known,
-    search: text('search').toLowerCase(),
+    search: text('search').trim().toLowerCase(),
     prefix: text('prefix'),
     account: text('account'),
     stream: text('stream'),

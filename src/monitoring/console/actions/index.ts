@@ -12,7 +12,7 @@ import { viewRequest } from '../view-request.ts';
 import { checkConsent } from './consent.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
 import { readKeys, readObjects } from './entries.ts';
-import { name, type ActionInput } from './input.ts';
+import { filter, name, type ActionInput } from './input.ts';
 import { retryJob, terminateJob } from './jobs.ts';
 import { deleteMqttSession, listMqttSessions, readMqttSession } from './mqtt-sessions.ts';
 import { publish, putKey } from './publishing.ts';
@@ -126,9 +126,9 @@ async function deleteMessage(session: UserSession, input: ActionInput): Promise<
 }
 
 function purgeStream(session: UserSession, input: ActionInput): Promise<object> {
-  const filter = text(input, 'subject');
+  const range = text(input, 'subject') === '' ? {} : { filter: filter(input, 'subject') };
   const noAnswer = 'JetStream has not answered yet. The purge may still be running: watch the number of messages';
-  return session.ask(`STREAM.PURGE.${name(input, 'stream')}`, filter === '' ? {} : { filter }, noAnswer);
+  return session.ask(`STREAM.PURGE.${name(input, 'stream')}`, range, noAnswer);
 }
 
 function stepDownMeta(session: UserSession): Promise<object> {
