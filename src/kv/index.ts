@@ -26,7 +26,7 @@
  *
  * jetstream/requests/ chooses the replica, which may be on another node.
  */
-export { isDeletion, isKey, keyOfSubject, streamOfBucket, subjectOfKey } from './bucket.ts';
+export { BUCKET_STREAM_PREFIX, isDeletion, isKey, keyOfSubject, streamOfBucket, subjectOfKey } from './bucket.ts';
 export { directGet, type DirectGetRequest, maxBatchBytes } from './direct-get.ts';
 export { statusReply } from './direct-reply.ts';
 export { lookUpFew, lookUpMessage, type MessageSelector } from './message-lookup.ts';

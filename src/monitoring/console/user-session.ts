@@ -109,9 +109,14 @@ export class UserSession {
     return this.#request({ subject, payload: Buffer.from(JSON.stringify(body)) }, () => true, noAnswer);
   }
 
-  /** @throws {ConsoleError} if the user may not send this request to the JetStream API */
+  /** Whether the user may send this request to the JetStream API. */
+  mayAsk(operation: string): boolean {
+    return mayPublish(this.identity, Buffer.from(API + operation));
+  }
+
+  /** @throws {ConsoleError} unless `mayAsk` */
   checkMayAsk(operation: string): void {
-    if (!mayPublish(this.identity, Buffer.from(API + operation))) throw notPermitted(API + operation);
+    if (!this.mayAsk(operation)) throw notPermitted(API + operation);
   }
 
   /** Returns the rules for publishing. They allow nothing to a user who could not receive the answers. */

@@ -30,7 +30,10 @@ scenario(
     const user = { node: world.nodes[0]!, identity: { account: 'APP', isSystemAccount: false, user: 'app' } };
     const value = { account: 'APP', data: btoa('12345678'), id: 'once' };
     const put = (more?: object) => press(world, user, 'putKey', { ...value, bucket: 'b', key: 'key', ...more });
-    assert.deepEqual([await put({ revision: 1 }), await put({ revision: 1 }), await put()], [200, 409, 200]);
+    assert.deepEqual(
+      [await put({ revision: 1 }), await put({ revision: 1 }), await put({ consent: '2' })],
+      [200, 409, 200],
+    );
     assert.equal(await press(world, user, 'publish', { ...value, stream: 'KV_b', subject: '$KV.b.other' }), 200);
     assert.equal((await streamInfo(operator.admin, 'KV_b'))?.state.messages, 4);
     assert.equal(await press(world, user, 'publish', { ...value, stream: 'TINY', subject: 'TINY' }), 200);

@@ -7,13 +7,13 @@ import { JETSTREAM_UNAVAILABLE } from '../../../base/api/api-errors.ts';
 import { isValidSubject } from '../../../base/matching/subjects.ts';
 import { parseObject } from '../../../base/text/json-fields.ts';
 import type { EntryPage, ShownMessage } from '../../../console/shapes.ts';
-import { isDeletion, keyOfSubject, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
+import { keyOfSubject, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
 import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { UserSession } from '../user-session.ts';
 import { filter, name, type ActionInput } from './input.ts';
 import { askForSubjects, MAX_MESSAGES, MAX_RANKED_SUBJECTS } from './reading.ts';
-import { pageOf, shown, StoredMessages, type ApiMessage } from './stored-messages.ts';
+import { isDeletionMarker, pageOf, shown, StoredMessages, type ApiMessage } from './stored-messages.ts';
 
 /** A page ends after so many messages, even if most were deletions or old values. */
 const MAX_SCANNED = 500;
@@ -45,8 +45,7 @@ export async function readKeys(session: UserSession, input: ActionInput): Promis
     searchedSubject,
     nameOf: (subject) => keyOfSubject({ bucket, subject }),
     // The whole name finds a deleted key too, for the sake of its history.
-    isListed: ({ subject, hdrs = '' }) =>
-      subject === searchedSubject || !isDeletion(atob(hdrs).match(/^[^:\r\n]+(?=:)/gm) ?? []),
+    isListed: (last) => last.subject === searchedSubject || !isDeletionMarker(last),
     show: shown,
   });
 }

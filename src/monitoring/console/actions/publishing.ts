@@ -1,16 +1,21 @@
 /** The console's actions that publish a message to a stream, or set the value of a key. */
 import { countedBytes } from '../../../base/api/message-size.ts';
+import { headerValue } from '../../../base/headers/header-block.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
 import { isLiteralSubject, isSubjectSubset } from '../../../base/matching/subjects.ts';
-import { isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
+import { formatShortBytes } from '../../../base/text/quantity-text.ts';
+import { BUCKET_STREAM_PREFIX, isKey, streamOfBucket, subjectOfKey } from '../../../kv/index.ts';
 import { sequence, text } from '../../request-fields.ts';
 import { ConsentNeeded, ConsoleError } from '../console-error.ts';
 import type { Answers, StreamInfo } from '../../../console/shapes.ts';
 import { headerBlock, type SessionRequest, type UserSession } from '../user-session.ts';
 import { name, type ActionInput } from './input.ts';
-import { StoredMessages } from './stored-messages.ts';
+import { askForSubjects } from './reading.ts';
+import { isDeletionMarker, StoredMessages } from './stored-messages.ts';
 
 const HEADER_LINE = /^[!-9;-~]+:\P{Cc}*$/u;
+const MSG_ID = 'Nats-Msg-Id';
+const ID_PREFIX = 'console-';
 
 /** The message as the user has entered it, with the lines of its headers. */
 type Draft = Required<SessionRequest> & { readonly lines: readonly string[] };
@@ -22,6 +27,8 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   const id = idHeaders(input);
   const info = await streamWithSubject(session, { stream, subject: plain.subject });
   const { config, state } = info;
+  if (stream.startsWith(BUCKET_STREAM_PREFIX) || config['max_msgs_per_subject'] === 1)
+    await checkOverwrite(session, input, { stream, subject: plain.subject, title: plain.subject });
   const message = withHeaders(plain, id, session, info);
   if (config.no_ack === true) {
     session.publish(message);
@@ -33,33 +40,47 @@ export async function publish(session: UserSession, input: ActionInput): Promise
   return { ...stored, interest: state.consumer_count === 0 ? 'none' : 'possible' };
 }
 
-/**
- * With `revision`, a key that has changed since is overwritten only with the user's consent. That is checked by a read:
- * a condition in the message would make any other stream that captures it refuse it.
- */
+/** `revision`: that of the value which the user has seen, if any. */
 export async function putKey(session: UserSession, input: ActionInput): Promise<Answers['putKey']> {
   const [bucket, key] = [name(input, 'bucket'), text(input, 'key')];
   if (!isKey(key)) {
     throw new ConsoleError(400, 'A key consists of letters, digits and - / _ =, with single dots between its parts');
   }
   const [stream, subject] = [streamOfBucket(bucket), subjectOfKey({ bucket, key })];
-  const expected = text(input, 'consent') || String(sequence(input, 'revision') || '');
-  if (!/^\d*$/.test(expected)) throw new ConsoleError(400, '"consent" must be a revision');
   const [plain, id] = [messageOf(subject, input), idHeaders(input)];
   const info = await streamWithSubject(session, { stream, subject });
-  if (expected !== '') {
-    const last = await new StoredMessages(session, stream).get({ last_by_subj: subject });
-    const seq = last?.seq ?? 0;
-    const isRepeat = id.some((line) => Buffer.from(last?.hdrs ?? '', 'base64').includes(`${line}\r\n`));
-    if (seq !== Number(expected) && !isRepeat) throw keyChanged(key, seq);
-  }
+  await checkOverwrite(session, input, { stream, subject, title: key });
   return session.store(withHeaders(plain, id, session, info));
 }
 
-/** `seq`: the key's present revision; 0 if it has none. */
-function keyChanged(key: string, seq: number): ConsentNeeded {
-  const change = seq === 0 ? 'was removed' : `got revision ${seq}, which you would overwrite,`;
-  return new ConsentNeeded({ warning: `${key} ${change} after the page showed it.`, consent: String(seq) });
+/**
+ * Asks for consent unless the subject has the value that the user has seen or agreed to replace, or no value. That is
+ * checked by a read: a condition in the message would make any other stream that captures it refuse it.
+ */
+async function checkOverwrite(
+  session: UserSession,
+  input: ActionInput,
+  { stream, subject, title }: Readonly<Record<'stream' | 'subject' | 'title', string>>,
+): Promise<void> {
+  const consent = text(input, 'consent');
+  if (!/^\d*$/.test(consent)) throw new ConsoleError(400, '"consent" must be a revision');
+  if (!session.mayAsk(`STREAM.MSG.GET.${stream}`)) {
+    if (consent !== '' || (await askForSubjects(session, { stream, subjects: subject })).total === 0) return;
+    throw new ConsentNeeded({ warning: `${title} has a value, or had one, that you may not read.`, consent: '0' });
+  }
+  const last = await new StoredMessages(session, stream).get({ last_by_subj: subject });
+  const { seq = 0, hdrs = '', data = '' } = last ?? {};
+  const seen = consent === '' ? sequence(input, 'revision') : Number(consent);
+  const hasValue = last !== undefined && !isDeletionMarker(last);
+  const isRepeat = headerValue(Buffer.from(hdrs, 'base64'), MSG_ID) === ID_PREFIX + text(input, 'id');
+  if (seq === seen || (seen === 0 && !hasValue) || isRepeat) return;
+  const size = formatShortBytes(Buffer.byteLength(data, 'base64'));
+  const change = hasValue ? `got revision ${seq}, which you would overwrite,` : 'was removed';
+  const warning =
+    seen === 0
+      ? `${title} exists already, and you would overwrite its value of ${size}.`
+      : `${title} ${change} after the page showed it.`;
+  throw new ConsentNeeded({ warning, consent: String(seq) });
 }
 
 function hasUsersId(input: ActionInput): boolean {
@@ -70,7 +91,7 @@ function hasUsersId(input: ActionInput): boolean {
 function idHeaders(input: ActionInput): string[] {
   const id = text(input, 'id');
   if (!/^[\w-]*$/.test(id)) throw new ConsoleError(400, '"id" may have only letters, digits, - and _');
-  return id === '' || hasUsersId(input) ? [] : [`Nats-Msg-Id: console-${id}`];
+  return id === '' || hasUsersId(input) ? [] : [`${MSG_ID}: ${ID_PREFIX}${id}`];
 }
 
 /** Adds the console's own headers, unless the message would then exceed a limit. */

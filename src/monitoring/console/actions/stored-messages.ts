@@ -3,6 +3,7 @@
  * needs no consumer, takes nothing from a work queue, and one permission covers it.
  */
 import { JETSTREAM_UNAVAILABLE, MESSAGE_NOT_FOUND } from '../../../base/api/api-errors.ts';
+import { isDeletion } from '../../../kv/index.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { MessagePage, ShownMessage } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
@@ -20,6 +21,11 @@ export interface ApiMessage {
   readonly time: string;
   readonly hdrs?: string;
   readonly data?: string;
+}
+
+/** Whether the message says that its key was deleted, was purged or has expired. */
+export function isDeletionMarker({ hdrs = '' }: ApiMessage): boolean {
+  return isDeletion(atob(hdrs).match(/^[^:\r\n]+(?=:)/gm) ?? []);
 }
 
 export class StoredMessages {
