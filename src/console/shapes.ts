@@ -124,6 +124,8 @@ export interface ServerRow extends SilentServerRow, Ranked {
   /** The address of the server's own console. Undefined: it has none, or its host is unknown. */
   readonly consoleUrl: string | undefined;
   readonly isMetaLeader: boolean;
+  /** As in `View`, for this server. Servers of 0.12.0 don't send it. */
+  readonly isListInDoubt?: boolean;
   readonly streams: number;
   readonly led: number;
   readonly consumers: number;

@@ -1,17 +1,22 @@
-/** The web console in a browser, while servers die, freeze and restart. */
+/** The web console in a browser, while servers die, freeze, restart and lose their links. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { connectAsync } from 'mqtt';
 import { connect, RetentionPolicy, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
 import type { Page } from 'playwright-core';
 import { needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
-import { startServers, type Servers } from '../harness/server-process.ts';
+import { startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answer, button, CONFIG, follow, logIn, openDialog, sees, takeJob, withPage, WORKER } from './console-stage.ts';
+import { Network } from '../rig/clusters/network.ts';
+import { answer, button, CONFIG, follow, item, logIn, openDialog, sees, takeJob } from './console-stage.ts';
+import { warns, withPage, WORKER } from './console-stage.ts';
 
 interface Drill {
   readonly page: Page;
   readonly servers: Servers;
+  /** Only if the drill is `partitioned`. */
+  readonly network: Network | undefined;
   readonly client: NatsConnection;
   readonly js: JetStreamClient;
   readonly jsm: JetStreamManager;
@@ -21,20 +26,27 @@ interface Drill {
 const LOGIN = { user: 'ops', pass: 'secret' };
 
 /** Defines a test with servers of its own, whose first one serves the page and the client. */
-function drill(title: string, nodes: number, body: (drill: Drill) => Promise<void>): void {
+function drill(
+  title: string,
+  { partitioned, ...options }: ServerOptions & { partitioned?: true },
+  body: (drill: Drill) => Promise<void>,
+): void {
   test(title, { skip: needsChromium }, () =>
     withPage(async ({ page }) => {
-      const servers = await startServers({ nodes, config: CONFIG });
+      const network = partitioned && new Network();
+      const servers = await startServers({ ...options, config: CONFIG, ...(network && { relay: network.relay }) });
+      network?.identify(servers.nodes);
       const client = await connect({ servers: servers.first.url, ...LOGIN, name: 'former', reconnect: false });
       try {
         const visit = (path: string) => page.goto(`http://127.0.0.1:${servers.first.monitorPort}/console#/${path}`);
         await visit('connections');
         await logIn(page, 'ops');
         const [js, jsm] = [client.jetstream(PATIENT), await client.jetstreamManager(PATIENT)];
-        await body({ page, servers, client, js, jsm, visit });
+        await body({ page, servers, network, client, js, jsm, visit });
       } finally {
         await client.close();
         await servers.stop('SIGKILL');
+        network?.close();
       }
     }),
   );
@@ -51,7 +63,7 @@ function leadElsewhere({ client, jsm }: Drill, stream: string): Promise<string> 
   return waitFor(`another leader of ${stream}`, isThere, 60_000);
 }
 
-drill('what only dead servers know is shown as unknown', 3, async (d) => {
+drill('what only dead servers know is shown as unknown', { nodes: 3 }, async (d) => {
   const { page, servers, js, jsm, visit } = d;
   await (await js.views.kv('stock', { replicas: 3 })).put('apples', '3');
   await jsm.streams.add({ name: 'KV_copy', mirror: { name: 'KV_stock' }, num_replicas: 3 });
@@ -83,9 +95,73 @@ drill('what only dead servers know is shown as unknown', 3, async (d) => {
   servers.first.start();
   await waitFor('the page', () => page.reload().catch(() => undefined), 60_000);
   await page.getByText('Streams may be missing from its lists').waitFor();
+  await checkNothingDenied(d, lone);
 });
 
-drill("a frozen server turns grey, and a connection's page never shows another client", 1, async (d) => {
+/** A server that starts without the others may know of no stream at all. */
+async function checkNothingDenied({ page, visit }: Drill, stream: string): Promise<void> {
+  const denials = /No streams|No consumers|None found|no such|No keys|No messages|0 B|0 of 0|Unprocessed 0/;
+  const lists = ['cluster', 'streams', 'consumers', 'buckets', 'objects', 'connections'];
+  const items = [`streams/$G/${stream}`, `consumers/$G/${stream}/w`, `messages/$G/${stream}`, 'buckets/$G/stock'];
+  for (const path of [...lists, ...items]) {
+    const former = await page.locator('main > div').elementHandle();
+    await visit(path);
+    await former.waitForElementState('hidden');
+    await sees(page.getByRole('main'), /not up to date with the cluster|no leader/);
+    assert.doesNotMatch(await page.getByRole('main').innerText(), denials, path);
+  }
+}
+
+drill('a device on a dead server is not shown as connected', { nodes: 3, mqtt: '' }, async (d) => {
+  const { page, servers, visit } = d;
+  const victim = servers.byName('n3');
+  const login = { host: '127.0.0.1', port: victim.mqttPort, username: 'ops', password: 'secret' };
+  const lamp = await connectAsync({ ...login, clientId: 'lamp', clean: false, reconnectPeriod: 0 });
+  try {
+    await visit('mqtt');
+    await page.getByRole('row', { name: /lamp connected/ }).waitFor();
+    process.kill(victim.pid!, 'SIGSTOP');
+    await page.getByRole('row', { name: /lamp unknown: n3 does not answer/ }).waitFor();
+    await victim.kill('SIGKILL');
+    await page.getByRole('row', { name: /lamp absent/ }).waitFor();
+  } finally {
+    await lamp.endAsync(true);
+  }
+});
+
+drill('each side of a partition shows only what it knows', { nodes: 3, partitioned: true }, async (d) => {
+  const { page, servers, network, js, visit } = d;
+  await (await js.views.kv('stock', { replicas: 3 })).put('apples', 'three');
+  await visit('buckets/$G/stock');
+  await item(page, 'three').waitFor();
+  network!.cut('n1');
+  const majority = await connect({ servers: servers.byName('n2').url, ...LOGIN, reconnect: false });
+  const put = () => majority.jetstream().publish('$KV.stock.apples', 'four', { msgID: 'four' });
+  await waitFor('a put on the other side', () => put().catch(() => undefined), 60_000).finally(() => majority.close());
+  await sees(page.locator('.heading'), 'no leader');
+  await sees(page, 'Not up to date');
+  await page.locator('#doubt').waitFor();
+  await button(page, 'Put a key …').waitFor({ state: 'detached' });
+  await visit('streams/$G/KV_stock');
+  await sees(page, 'Unknown, because no leader answers');
+  await openDialog(page, page, 'Purge …');
+  await answer(page, 'Delete messages', { 'Name of the stream': 'KV_stock' });
+  await warns(page, 'may or may not have been done');
+
+  await page.goto(`http://127.0.0.1:${servers.byName('n2').monitorPort}/console#/buckets/$G/stock`);
+  await logIn(page, 'ops');
+  await item(page, 'four').waitFor();
+  await sees(page.locator('.heading'), 'n1 offline');
+  assert.equal(await page.locator('#doubt').isVisible(), false);
+
+  network!.heal();
+  await visit('buckets/$G/stock');
+  await sees(page.locator('.heading'), 'healthy');
+  await item(page, 'four').waitFor();
+  await page.locator('#doubt').waitFor({ state: 'hidden' });
+});
+
+drill("a frozen server turns grey, and a connection's page never shows another client", { nodes: 1 }, async (d) => {
   const { page, servers, client } = d;
   const { first: server } = servers;
   const id = client.info!.client_id;
@@ -126,7 +202,7 @@ async function submitThroughDeath({ page, servers }: Drill, leader: string, conf
   return waitFor('the notice', outcome, 120_000);
 }
 
-drill('a save and a redrive end well if their leader dies', 3, async (d) => {
+drill('a save and a redrive end well if their leader dies', { nodes: 3 }, async (d) => {
   const { page, servers, client, js, jsm, visit } = d;
   const accepting = { 'millrace.accept_dead_letters': 'true' };
   await jsm.streams.add({ name: 'JOBS', retention: RetentionPolicy.Workqueue, num_replicas: 3 });

@@ -1,6 +1,7 @@
-/** The web console in a browser with each kind of login, and behind a proxy. */
+/** The web console in a browser with each kind of login, over HTTPS, and behind a proxy. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
@@ -9,10 +10,13 @@ import { createAccount, fromPublic } from '@nats-io/nkeys';
 import { connect, type Msg } from 'nats';
 import type { Page } from 'playwright-core';
 import { needsChromium } from '../harness/browser.ts';
+import { Authority, needsOpenssl } from '../harness/certificates.ts';
 import { createTestUser, TestOperator } from '../harness/operator.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { withServers, type Servers } from '../harness/server-process.ts';
-import { answer, button, follow, item, logIn, openDialog, sees, withPage, WORKER } from './console-stage.ts';
+import { waitFor } from '../harness/wait-for.ts';
+import { answer, button, follow, insist, item, logIn, openDialog, sees, warns } from './console-stage.ts';
+import { withPage, WORKER } from './console-stage.ts';
 
 function withOwnServer(config: string, body: (page: Page, servers: Servers, address: string) => Promise<void>) {
   return withPage(({ page }) =>
@@ -77,6 +81,72 @@ async function createAndRead(page: Page): Promise<void> {
   await answer(page, 'Publish', { Subject: 'MINE', Payload: 'hello' });
   await item(page, 'hello').waitFor();
 }
+
+test('a token logs in, and outlasts a reload', { skip: needsChromium }, () =>
+  withOwnServer('authorization { token: "sé cret:1" }', async (page, _servers, address) => {
+    await page.goto(`${address}#/streams`);
+    await button(page, 'Log in').click();
+    await answer(page, 'Log in', { 'or a token': 'sé cret' });
+    await warns(page, 'is wrong');
+    await answer(page, 'Log in', { 'or a token': 'sé cret:1' });
+    await sees(page, 'token in $G');
+    await createAndRead(page);
+    await page.reload();
+    await item(page, 'hello').waitFor();
+    await button(page, 'Log out').click();
+    await button(page, 'Show messages: log in to $G').waitFor();
+  }),
+);
+
+test('the console works over HTTPS, and names that scheme to the others', { skip: needsChromium || needsOpenssl }, () =>
+  withOwnServer('authorization { user: ops, password: secret }', async (page, { first: server }, plainAddress) => {
+    const authority = new Authority();
+    try {
+      const { certFile, keyFile } = authority.issue();
+      const config = (await readFile(server.configFile, 'utf8')).replace(/^http:/m, 'https:');
+      await server.kill('SIGTERM');
+      await writeFile(server.configFile, `${config}\ntls { cert_file: "${certFile}", key_file: "${keyFile}" }`);
+      server.start();
+      const address = plainAddress.replace('http:', 'https:');
+      const servers = await waitFor(
+        'the port',
+        () => page.request.get(`${address}/data/servers`).catch(() => undefined),
+        60_000,
+      );
+      assert.equal(((await servers.json()) as { rows: { consoleUrl: string }[] }).rows[0]?.consoleUrl, address);
+      await page.goto(`${address}#/streams`);
+      await sees(page, 'None found');
+      await logIn(page, 'ops');
+      await createAndRead(page);
+      await item(page, 'hello').locator('summary').click();
+      const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
+      assert.equal(await readFile(await saved.path(), 'utf8'), 'hello');
+    } finally {
+      authority.remove();
+    }
+  }),
+);
+
+const WRITER = `authorization { users: [ { user: ops, password: secret }
+  { user: writer, password: secret, permissions: { publish: ["$JS.API.STREAM.INFO.KV_b", "$KV.b.>"] } } ] }`;
+
+test('a user who may not read a key is warned before overwriting it', { skip: needsChromium }, () =>
+  withOwnServer(WRITER, async (page, servers, address) => {
+    const client = await connect({ servers: servers.urls, user: 'ops', pass: 'secret' });
+    await client.jetstream(PATIENT).views.kv('b');
+    await client.close();
+    await page.goto(`${address}#/buckets/$G/b`);
+    await logIn(page, 'writer');
+    await openDialog(page, page, 'Put a key …');
+    await answer(page, 'Put', { Key: 'theme', Value: 'light' });
+    await sees(page, 'theme has revision 1');
+    await openDialog(page, page, 'Put a key …');
+    await answer(page, 'Put', { Key: 'theme', Value: 'dark' });
+    await warns(page, 'theme has a value');
+    await insist(page, 'Put');
+    await sees(page, 'theme has revision 2');
+  }),
+);
 
 const NO_DELETING = { pub: { allow: [], deny: ['$JS.API.STREAM.DELETE.>'] } };
 

@@ -5,14 +5,8 @@ import { connect, RetentionPolicy } from 'nats';
 import type { Page, Route } from 'playwright-core';
 import { SUBJECTS_REFRESH_MS } from '../../src/console/time-limits.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answer, button, follow, item, openDialog, scene, sees, shows, takeJob, WORKER } from './console-stage.ts';
-
-const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
-
-async function insist(page: Page, confirm: string): Promise<void> {
-  await page.getByLabel('Do it anyway').check();
-  await answer(page, confirm);
-}
+import { answer, button, follow, insist, item, openDialog, scene, sees, shows, takeJob } from './console-stage.ts';
+import { warns, WORKER } from './console-stage.ts';
 
 scene('an edit that removes messages or subjects warns first', async ({ page, js, jsm, visit }) => {
   await jsm.streams.add({ name: 'SHRINK', subjects: ['shrink.>'] });
@@ -189,7 +183,7 @@ scene('connections are sorted by the rates that they show, and found by their ad
     await page.getByRole('row', { name: /^before .* 0\/s 0\/s/ }).waitFor();
     const first = page.locator('tbody tr:first-child', { hasText: /^now/ });
     const [address] = /127\.0\.0\.1:\d+/.exec(await first.innerText())!;
-    await page.getByRole('searchbox').fill(address);
+    await page.getByRole('searchbox').fill(` ${address} `);
     await sees(page, '1 of 1,');
     await first.waitFor();
   } finally {
@@ -214,6 +208,7 @@ scene("subjects follow a purge, and a key's history follows a put", async ({ pag
   await item(page, 'light').locator('summary').click();
   await openDialog(page, page, 'Put a key …');
   await answer(page, 'Put', { Key: 'theme', Value: 'dark' });
+  await insist(page, 'Put');
   await item(page.getByRole('region', { name: 'History' }), 'dark').waitFor();
 });
 

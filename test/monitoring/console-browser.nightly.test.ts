@@ -9,7 +9,7 @@ import { needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { answer, button, CONFIG, follow, HOSTILE, logIn, shows, withPage } from './console-stage.ts';
+import { answer, button, CONFIG, follow, HOSTILE, insist, logIn, shows, withPage } from './console-stage.ts';
 
 const POISON = `{"id":12345678901234567890,"to":${JSON.stringify(HOSTILE)}}`;
 const HOUR_NS = nanos(3_600_000);
@@ -69,6 +69,7 @@ async function changeMessages(page: Page): Promise<void> {
   assert.deepEqual(await page.locator('details', { hasText: 'theme' }).locator('code').allTextContents(), ['dark']);
   await button(page, 'Put a key …').click();
   await answer(page, 'Put', { Key: 'theme', Value: 'blue' });
+  await insist(page, 'Put');
   await page.locator('details', { hasText: /theme.*blue/ }).waitFor();
 
   await follow(page, 'Objects');

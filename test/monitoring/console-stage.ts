@@ -36,7 +36,8 @@ export async function withPage(body: (stage: Stage) => Promise<void>): Promise<v
   servers ??= await startServers({ nodes: 1, config: CONFIG, mqtt: '' });
   client ??= await connect({ servers: servers.urls, user: 'ops', pass: 'secret', name: HOSTILE });
   browser ??= await launchBrowser();
-  const page = await browser.newPage();
+  // The servers' certificates come from an authority that only the tests know.
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
   page.setDefaultTimeout(PATIENCE_MS);
   const complaints: string[] = [];
   page.on('pageerror', (error) => complaints.push(String(error)));
@@ -122,8 +123,16 @@ export async function openDialog(within: Page | Locator, page: Page, name: strin
   await page.getByRole('dialog').waitFor();
 }
 
+export const warns = (page: Page, text: string | RegExp): Promise<void> => sees(page.getByRole('alert'), text);
+
+/** Accepts the warning of the open dialog, and submits it again. */
+export async function insist(page: Page, confirm: string): Promise<void> {
+  await page.getByLabel('Do it anyway').check();
+  await answer(page, confirm);
+}
+
 export async function isRefused(page: Page, why: string): Promise<void> {
-  await sees(page.getByRole('alert'), why);
+  await warns(page, why);
   await answer(page, 'Cancel');
 }
 

@@ -40,6 +40,7 @@ function simulatedNode(streams: number) {
         for (let i = 0; i < streams; i++) yield streamAt(i);
       },
       nodes: () => [],
+      metaLeader: () => undefined,
       streams: () => [],
       ledReplica: (_, name) => (node.leads ? streamAt(Number(name.slice(1))) : undefined),
     },

@@ -21,11 +21,12 @@ import { listPage } from '../parts/list-page.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
-import { asText, fromBase64, headerLines } from '../parts/payload.ts';
+import { fromBase64, headerLines } from '../parts/payload.ts';
 import { api } from '../parts/rights.ts';
 import { CHANGED, mayChange, offer, request } from '../parts/server.ts';
-import { putKey } from './publishing.ts';
-import { findStream, streamColumns, streamKey } from './streams.ts';
+import { Standing } from '../parts/standing.ts';
+import { editKey, putKey } from './publishing.ts';
+import { streamColumns, streamKey } from './streams.ts';
 
 /** Client libraries keep at most so many revisions of a key. */
 const MAX_HISTORY = 64;
@@ -78,7 +79,7 @@ export function keysPage({ account, bucket }: BucketName): Page {
   const keyItem = (message: ShownMessage): HTMLDetailsElement => {
     // The second token names this bucket or its origin.
     const key = message.subject.split('.').slice(2).join('.');
-    const edit = (): Promise<void> => putKey(name, { key, value: editableText(message), revision: message.seq });
+    const edit = (): Promise<void> => editKey(name, key, message);
     return messageItem(name, message, {
       title: key,
       note: operationOf(message) !== 'PUT' && chip('deleted'),
@@ -98,13 +99,14 @@ export function keysPage({ account, bucket }: BucketName): Page {
     dispatchEvent(new Event(CHANGED));
   };
   const gate = new LoginGate({ account, subject: 'keys' }, searchForm(searched, labelled('Key', filter)), list.element);
-  const buttons = element('div', { class: 'tools' });
+  const [standing, buttons] = [new Standing(), element('div', { class: 'tools' })];
   const breadcrumbs = [link('#/buckets', 'Key-value buckets'), ` in ${account}`];
   return {
     title: bucket,
-    element: element('div', {}, heading(bucket, breadcrumbs, buttons), gate.element),
+    element: element('div', {}, heading(bucket, breadcrumbs, standing.chips, buttons), standing.advice, gate.element),
     async refresh() {
-      const row = await findStream(name);
+      const row = await standing.followStream(name, 'bucket');
+      gate.element.hidden = row === undefined;
       isMirror = mirrors(row);
       hasLeader = row?.leader !== undefined;
       const put = offer(mayPut, 'Put a key …', () => putKey(name), 'primary');
@@ -116,17 +118,21 @@ export function keysPage({ account, bucket }: BucketName): Page {
 
 /** Lists the revisions of a key up to `latest`, oldest first. */
 function historyPart(name: StreamName, latest: ShownMessage): HTMLElement {
-  const rows = element('div', { class: 'messages' });
+  const end = element('p', { class: 'faint' }, 'Loading …');
+  const rows = element('div', { class: 'messages' }, end);
   const load = async (): Promise<void> => {
-    for (let upTo: number | undefined = latest.seq; upTo !== undefined && rows.childElementCount < MAX_HISTORY;) {
+    let upTo: number | undefined = latest.seq;
+    while (upTo !== undefined && rows.childElementCount <= MAX_HISTORY + 1) {
       const asked: object = { ...name, subject: latest.subject, upTo, count: PAGE_SIZE };
       const { messages, next }: Answers['latestMessages'] = await request('latestMessages', asked);
-      for (const message of messages) rows.prepend(messageItem(name, message, { title: operationOf(message) }));
+      for (const message of messages) end.after(messageItem(name, message, { title: operationOf(message) }));
       upTo = next;
     }
+    if (upTo === undefined) end.remove();
+    else update(end, "Any older revisions are among the stream's messages.");
   };
   load().catch((error: unknown) => {
-    rows.prepend(element('p', { class: 'bad' }, messageOf(error)));
+    update(end, element('span', { class: 'bad' }, messageOf(error)));
   });
   return element('div', { class: 'message' }, part('History', rows));
 }
@@ -134,11 +140,4 @@ function historyPart(name: StreamName, latest: ShownMessage): HTMLElement {
 function operationOf({ headers }: ShownMessage): string {
   const lines = new Map(headerLines(fromBase64(headers)));
   return isDeletion([...lines.keys()]) ? (lines.get('KV-Operation') ?? 'PURGE') : 'PUT';
-}
-
-/** Returns the value, or nothing if a text field would not give the same bytes back. */
-function editableText({ data, bytes }: ShownMessage): string {
-  const shown = fromBase64(data);
-  const text = shown.length === bytes ? asText(shown) : undefined;
-  return text === undefined || text.includes('\r') ? '' : text;
 }

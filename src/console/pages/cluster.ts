@@ -17,7 +17,7 @@ import {
   type Child,
   type Page,
 } from '../parts/elements.ts';
-import { bytes, count, countOf, duration, exact, Rates } from '../parts/format.ts';
+import { bytes, count, countOf, duration, exact, listCaption, Rates } from '../parts/format.ts';
 import { act, change, mayChangeCluster, view } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 import { ConsumerTable } from './consumers.ts';
@@ -77,7 +77,7 @@ export function clusterPage(): Page {
         streamArea.replaceChildren(replicas.table.element);
       }
       const caption = `${streams.rows.length} of ${exact(streams.total)}, trouble first, then the busiest`;
-      replicas.table.show(streams.rows, streams.total === 0 ? 'No streams' : caption);
+      replicas.table.show(streams.rows, listCaption(streams, caption, 'No streams'));
     },
     close: () => {
       charts.close();
@@ -144,12 +144,13 @@ function healthChip(server: ServerRow | SilentServerRow): HTMLElement {
 function serverFacts(server: ServerRow, rates: Rates): HTMLElement {
   const { name, atMs, diskTotalBytes, diskFreeBytes = 0 } = server;
   const traffic = `${rates.of(`${name} in`, server.inMessages, atMs)} in, ${rates.of(`${name} out`, server.outMessages, atMs)} out`;
+  const unknown = server.isListInDoubt === true && server.streams === 0 ? 'unknown' : undefined;
   const facts = factItems([
     ['Messages', traffic],
     ['Connections', count(server.connections)],
-    ['Streams led', `${count(server.led)} of ${count(server.streams)}`],
-    ['Consumers', count(server.consumers)],
-    ['File streams', share(server.fileBytes, server.fileLimitBytes)],
+    ['Streams led', unknown ?? `${count(server.led)} of ${count(server.streams)}`],
+    ['Consumers', unknown ?? count(server.consumers)],
+    ['File streams', unknown ?? share(server.fileBytes, server.fileLimitBytes)],
     ['Disk', diskTotalBytes !== undefined && share(diskTotalBytes - diskFreeBytes, diskTotalBytes)],
     ['Memory', bytes(server.residentBytes)],
     ['Uptime', duration(server.uptimeSeconds)],

@@ -12,7 +12,7 @@ import {
   type ShownFact,
   type Page,
 } from '../parts/elements.ts';
-import { bytes, count, duration, exact, Rates, time } from '../parts/format.ts';
+import { bytes, count, duration, exact, perSecond, Rates, time } from '../parts/format.ts';
 import { listPage } from '../parts/list-page.ts';
 import { view } from '../parts/server.ts';
 import { Table } from '../parts/table.ts';
@@ -26,7 +26,6 @@ export function connectionLink(row: ConnectionRow): HTMLElement {
 }
 
 export function connectionsPage(): Page {
-  const rate = (value: number | undefined): string => (value === undefined ? '…' : `${count(value)}/s`);
   return listPage({
     view: 'connections',
     title: 'Connections',
@@ -37,8 +36,8 @@ export function connectionsPage(): Page {
       { title: 'User', sort: 'user', cell: userOf },
       { title: 'Address', sort: 'address', isMinor: true, cell: (row) => row.address },
       { title: 'Server', sort: 'node', cell: ({ node }) => node },
-      { title: 'In', kind: 'number', sort: 'inRate', cell: ({ inRate }) => rate(inRate) },
-      { title: 'Out', kind: 'number', sort: 'outRate', cell: ({ outRate }) => rate(outRate) },
+      { title: 'In', kind: 'number', sort: 'inRate', cell: ({ inRate }) => perSecond(inRate) },
+      { title: 'Out', kind: 'number', sort: 'outRate', cell: ({ outRate }) => perSecond(outRate) },
       {
         title: 'Pending bytes',
         kind: 'number',
@@ -133,8 +132,8 @@ function factsOf(row: ConnectionRow & ConnectionDetails, rates: Rates): ShownFac
     ['Round trip', roundTripMs !== undefined && `${roundTripMs.toFixed(1)} ms`],
     ['Messages in', `${exact(row.inMessages)} (${rates.of('in', row.inMessages, atMs)})`],
     ['Messages out', `${exact(row.outMessages)} (${rates.of('out', row.outMessages, atMs)})`],
-    ['Bytes in', bytes(row.inBytes)],
-    ['Bytes out', bytes(row.outBytes)],
+    ['Bytes in', `${bytes(row.inBytes)} (${rates.of('bytes in', row.inBytes, atMs, bytes)})`],
+    ['Bytes out', `${bytes(row.outBytes)} (${rates.of('bytes out', row.outBytes, atMs, bytes)})`],
     ['Pending bytes', bytes(row.pendingBytes)],
   ];
 }

@@ -2,7 +2,7 @@
 import type { BlockedKeyRow, ConsumerDetails, OutstandingMessage, ViewRows } from '../shapes.ts';
 import { messagesAddress, type ConsumerName } from '../parts/addresses.ts';
 import { element, link, section, update } from '../parts/elements.ts';
-import { countOf, duration, exact } from '../parts/format.ts';
+import { countOf, duration, exact, listCaption } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { messageBody } from '../parts/message-view.ts';
 import { request, view } from '../parts/server.ts';
@@ -10,9 +10,7 @@ import { Table } from '../parts/table.ts';
 import { WORKERS_REFRESH_MS } from '../time-limits.ts';
 import { connectionKey, connectionLink } from './connections.ts';
 import { jobButtons } from './job-buttons.ts';
-import { JobHolders } from './job-holders.ts';
-
-const SHOWN_ROWS = 10;
+import { JobHolders, whyNoWorkers } from './job-holders.ts';
 
 export interface ConsumerPart {
   readonly element: HTMLElement;
@@ -77,9 +75,11 @@ export function outstandingPart(name: ConsumerName): ConsumerPart {
       const { outstanding } = details;
       await holders.refresh(details);
       part.hidden = outstanding.length === 0;
+      const total = Math.max(outstanding.length, details.info.num_ack_pending);
+      const rest = total > outstanding.length ? '. For more, run "millrace consumer jobs"' : '';
       table.show(
-        outstanding.slice(0, SHOWN_ROWS).map((message) => ({ ...message, details })),
-        'Oldest first',
+        outstanding.map((message) => ({ ...message, details })),
+        `${outstanding.length} of ${exact(total)}, oldest first${rest}${whyNoWorkers(details)}`,
       );
     },
   };
@@ -108,8 +108,8 @@ export function blockedKeysPart(name: ConsumerName): ConsumerPart {
       await gate.refresh(async () => {
         const { keys } = await request('blockedKeys', name);
         table.show(
-          keys.slice(0, SHOWN_ROWS),
-          `${countOf(waiting, 'message')} behind ${countOf(total, 'key')}, fullest first`,
+          keys,
+          `${keys.length} of ${countOf(total, 'key')}, fullest first, with ${countOf(waiting, 'message')} behind them all`,
         );
       });
     },
@@ -135,19 +135,29 @@ export function workersPart({ account }: ConsumerName): ConsumerPart {
   let searchedMs = -Infinity;
   return {
     element: section('Waiting workers', table.element),
-    async show({ info: { config }, pulls }) {
+    async show({ info: { config, num_waiting: waiting = 0 }, pulls }) {
       const subjects =
         config.deliver_subject === undefined ? pulls.map(({ inbox }) => inbox) : [config.deliver_subject];
       if (subjects.length === 0) {
         searchedMs = -Infinity;
         table.show([], 'No pull request waits');
       } else if (performance.now() - searchedMs >= WORKERS_REFRESH_MS) {
-        const { rows } = await view('subscribers', { account, subjects: subjects.join(' '), sort: 'name' });
+        const { rows, total, doubt } = await view('subscribers', {
+          account,
+          subjects: subjects.join(' '),
+          sort: 'name',
+        });
         searchedMs = performance.now();
         const wantedBy = (row: ViewRows['subscribers']): number =>
           pulls.filter(({ inbox }) => row.subjects.includes(inbox)).reduce((sum, { wanted }) => sum + wanted, 0);
-        const caption =
-          rows.length === 0 ? 'None among the clients of this cluster and account' : countOf(rows.length, 'client');
+        const part =
+          waiting > pulls.length ? `, from the first ${pulls.length} of ${exact(waiting)} pull requests` : '';
+        const found = `${rows.length} of ${countOf(total, 'client')}`;
+        const caption = listCaption(
+          { total, doubt },
+          found + part,
+          `None among the clients of this cluster and account${part}`,
+        );
         table.show(
           rows.map((row) => ({ ...row, wanted: wantedBy(row) })),
           caption,

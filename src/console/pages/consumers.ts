@@ -1,12 +1,12 @@
 /** The console's lists of consumers, which show whether their workers keep up, and the button that pauses one. */
-import type { ConsumerRow, View } from '../shapes.ts';
+import type { ConsumerRow } from '../shapes.ts';
 import { consumerAddress, streamAddress, type ConsumerName } from '../parts/addresses.ts';
 import { conditionChips, input, labelled, link, type Child, type Page } from '../parts/elements.ts';
-import { count, exact, Rates } from '../parts/format.ts';
+import { count, exact, listCaption, Rates } from '../parts/format.ts';
 import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
 import { api } from '../parts/rights.ts';
-import { act, askAndAct, change, mayChange, offer } from '../parts/server.ts';
+import { act, askAndAct, change, mayChange, offer, type Shown } from '../parts/server.ts';
 import { Table, type SortableColumn } from '../parts/table.ts';
 
 const MAX_PAUSE_MINUTES = 7 * 24 * 60;
@@ -29,10 +29,10 @@ export class ConsumerTable {
     return this.#table.element;
   }
 
-  show({ rows, total, silent }: View<ConsumerRow>): void {
-    const doubt = silent.length === 0 ? '' : `. Some may be missing: no answer from ${silent.join(', ')}`;
+  show(shown: Shown<ConsumerRow>): void {
+    const { rows, total } = shown;
     this.#rates.begin();
-    this.#table.show(rows, (total === 0 ? 'No consumers' : `${rows.length} of ${exact(total)}, trouble first`) + doubt);
+    this.#table.show(rows, listCaption(shown, `${rows.length} of ${exact(total)}, trouble first`, 'No consumers'));
   }
 }
 

@@ -10,9 +10,9 @@ import { messageItem } from '../parts/message-view.ts';
 import { fromBase64, headerLines } from '../parts/payload.ts';
 import { api } from '../parts/rights.ts';
 import { askAndAct, change, mayChange, request } from '../parts/server.ts';
+import { Standing } from '../parts/standing.ts';
 import { HOLDERS_REFRESH_MS } from '../time-limits.ts';
 import type { ConsumerPart } from './consumer-parts.ts';
-import { findStream } from './streams.ts';
 
 const SHOWN_LETTERS = 10;
 const DETAIL_CHARACTERS = 60;
@@ -63,6 +63,7 @@ class Holder {
   readonly #name: ConsumerName;
   readonly #holder: StreamName;
   readonly #list: MessageList;
+  readonly #standing = new Standing();
   readonly #sendAll = button('Send all back …', () => this.#sendBack('all dead letters', {}), 'primary');
 
   constructor(name: ConsumerName, holder: string) {
@@ -74,17 +75,25 @@ class Holder {
       none: 'No dead letters.',
     });
     this.#sendAll.hidden = true;
-    const holderLine = element('span', {}, 'In ', link(streamAddress({ ...name, stream: holder }), holder));
+    const holderLine = element(
+      'span',
+      {},
+      'In ',
+      link(streamAddress({ ...name, stream: holder }), holder),
+      ' ',
+      this.#standing.chips,
+    );
     this.element = element(
       'div',
       {},
       element('div', { class: 'status' }, holderLine, this.#sendAll),
+      this.#standing.advice,
       this.#list.element,
     );
   }
 
   async refresh(): Promise<void> {
-    await this.#list.follow(await findStream(this.#holder));
+    await this.#list.follow(await this.#standing.followStream(this.#holder));
     this.#sendAll.hidden = !this.#maySendBack() || this.#list.isEmpty;
   }
 

@@ -7,8 +7,8 @@ import { MessageList, PAGE_SIZE } from '../parts/message-list.ts';
 import { messageItem } from '../parts/message-view.ts';
 import { api } from '../parts/rights.ts';
 import { askAndAct, change, CHANGED, mayChange, request, view } from '../parts/server.ts';
+import { Standing } from '../parts/standing.ts';
 import { publishButton } from './publishing.ts';
-import { findStream } from './streams.ts';
 
 /** `wantedSeq`: the message that the list begins with and shows opened; empty for the newest. */
 export function messagesPage(name: StreamName, wantedSeq: string): Page {
@@ -45,13 +45,20 @@ export function messagesPage(name: StreamName, wantedSeq: string): Page {
     labelled('Up to time', moment),
   );
   const gate = new LoginGate({ ...name, subject: 'messages' }, form, list.element);
-  const buttons = element('div', { class: 'tools' });
+  const [standing, buttons] = [new Standing(), element('div', { class: 'tools' })];
   const breadcrumbs = [link(streamAddress(name), name.stream), ` in ${name.account}`];
   return {
     title: `Messages of ${name.stream}`,
-    element: element('div', {}, heading('Messages', breadcrumbs, buttons), gate.element),
+    element: element(
+      'div',
+      {},
+      heading('Messages', breadcrumbs, standing.chips, buttons),
+      standing.advice,
+      gate.element,
+    ),
     async refresh() {
-      const [stream, details] = await Promise.all([findStream(name), view('stream', name)]);
+      const [stream, details] = await Promise.all([standing.followStream(name), view('stream', name)]);
+      gate.element.hidden = stream === undefined;
       update(buttons, publishButton(name, details.rows[0]?.info));
       await gate.refresh(() => list.follow(stream));
     },

@@ -45,7 +45,7 @@ export function mqttSessionsPage(): Page {
     if (offset + ROWS < total) showFrom(offset + ROWS);
   });
   const pager = element('nav', { class: 'tools', 'aria-label': 'Pages', hidden: true }, previous, next);
-  const table = new Table<MqttSessionSummary>({
+  const table: Table<MqttSessionSummary> = new Table({
     keyOf: (session) => session.client_id,
     columns: [
       {
@@ -53,7 +53,7 @@ export function mqttSessionsPage(): Page {
         kind: 'name',
         cell: ({ client_id: id }) => link(address('mqtt', loginAccount() ?? '', id), id),
       },
-      { title: 'State', kind: 'state', cell: stateChip },
+      { title: 'State', kind: 'state', cell: (session) => stateChip(session, gate.silent) },
       { title: 'Since', cell: ({ since }) => time(since) },
       { title: 'Server', cell: ({ server }) => server },
       { title: 'User', isMinor: true, cell: ({ user }) => user },
@@ -70,7 +70,7 @@ export function mqttSessionsPage(): Page {
       await gate.refresh(async () => {
         const page = await request('mqttSessions', {
           account: loginAccount(),
-          prefix: prefix.value,
+          prefix: prefix.value.trim(),
           offset,
           limit: ROWS,
         });
@@ -106,7 +106,12 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
     const breadcrumbs = [link('#/mqtt', TITLE), ` in ${name.account}`];
     update(
       head,
-      heading(name.client, breadcrumbs, session && stateChip(session), element('div', { class: 'tools' }, removal)),
+      heading(
+        name.client,
+        breadcrumbs,
+        session && stateChip(session, gate.silent),
+        element('div', { class: 'tools' }, removal),
+      ),
     );
     content.hidden = session === undefined;
     if (session === undefined) return;
@@ -128,14 +133,16 @@ export function mqttSessionPage(name: Readonly<Record<'account' | 'client', stri
   };
 }
 
-/** Shows a hint in place of the gate if this server has no MQTT broker. */
-function brokerGate(gate: LoginGate): Pick<LoginGate, 'element' | 'refresh'> {
+/** Shows a hint in place of the gate if this server has no MQTT broker. `silent`: the servers that don't answer. */
+function brokerGate(gate: LoginGate): Pick<LoginGate, 'element' | 'refresh'> & { silent: readonly string[] } {
   const hint = element('p', { class: 'hint', hidden: true }, NO_BROKER);
   return {
     element: element('div', {}, hint, gate.element),
+    silent: [],
     async refresh(load) {
       // Every view tells what the configuration has and allows, and this one is short.
-      const { hasMqtt } = await view('servers');
+      const { hasMqtt, silent } = await view('servers');
+      this.silent = silent;
       hint.hidden = hasMqtt;
       gate.element.hidden = !hasMqtt;
       if (hasMqtt) await gate.refresh(load);
@@ -170,6 +177,8 @@ function factsOf(session: MqttSessionInfo): ShownFact[] {
   ];
 }
 
-function stateChip({ connected }: MqttSessionSummary): HTMLElement {
-  return connected ? chip('connected', 'good') : chip('absent');
+/** A session's record says that it is connected until another server has noticed the failure, and can change it. */
+function stateChip({ connected, server = '' }: MqttSessionSummary, silent: readonly string[]): HTMLElement {
+  if (!connected) return chip('absent');
+  return silent.includes(server) ? chip(`unknown: ${server} does not answer`, 'warn') : chip('connected', 'good');
 }

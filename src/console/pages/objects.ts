@@ -19,8 +19,8 @@ import { MessageList } from '../parts/message-list.ts';
 import { download, lazyDetails, messageItem, payloadView } from '../parts/message-view.ts';
 import { fromBase64, parsed } from '../parts/payload.ts';
 import { CHANGED, request } from '../parts/server.ts';
+import { Standing } from '../parts/standing.ts';
 import { bucketList, continuing, mirrors } from './buckets.ts';
-import { findStream } from './streams.ts';
 
 const PREFIX = 'OBJ_';
 /** The browser holds a download in its memory. */
@@ -78,6 +78,7 @@ export function objectsPage({ account, bucket }: BucketName): Page {
     searchForm(searched, labelled('Name', search)),
     list.element,
   );
+  const standing = new Standing();
   const buttons = element(
     'div',
     { class: 'tools' },
@@ -88,11 +89,13 @@ export function objectsPage({ account, bucket }: BucketName): Page {
     element: element(
       'div',
       {},
-      heading(bucket, [link('#/objects', 'Object stores'), ` in ${account}`], buttons),
+      heading(bucket, [link('#/objects', 'Object stores'), ` in ${account}`], standing.chips, buttons),
+      standing.advice,
       gate.element,
     ),
     async refresh() {
-      const row = await findStream(stream);
+      const row = await standing.followStream(stream, 'object store');
+      gate.element.hidden = row === undefined;
       isMirror = mirrors(row);
       await gate.refresh(() => list.follow(row));
     },

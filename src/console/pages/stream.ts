@@ -4,8 +4,6 @@ import { messagesAddress, type StreamName } from '../parts/addresses.ts';
 import { Charts } from '../parts/charts.ts';
 import { configItems, editConfig, savedText } from '../parts/configuration.ts';
 import {
-  adviceBoxes,
-  conditionChips,
   element,
   factItems,
   heading,
@@ -19,7 +17,7 @@ import {
   type ShownFact,
   type Page,
 } from '../parts/elements.ts';
-import { bytes, countOf, exact, time } from '../parts/format.ts';
+import { bytes, countOf, exact, listCaption, time } from '../parts/format.ts';
 import { LoginGate } from '../parts/login-gate.ts';
 import { api, savingConsumer } from '../parts/rights.ts';
 import {
@@ -36,17 +34,17 @@ import {
   view,
 } from '../parts/server.ts';
 import { CONSUMER_SETTINGS, editsBetween, STREAM_SETTINGS } from '../parts/settings.ts';
+import { Standing } from '../parts/standing.ts';
 import { Table } from '../parts/table.ts';
 import { SUBJECTS_REFRESH_MS } from '../time-limits.ts';
 import { ConsumerTable } from './consumers.ts';
 import { publishButton } from './publishing.ts';
-import { findStream } from './streams.ts';
 
 /** So many subjects are counted again whenever the stream has changed. */
 const FEW_SUBJECTS = 1000;
 
 export function streamPage(name: StreamName): Page {
-  const [state, buttons, advice] = [element('span'), element('div', { class: 'tools' }), element('div')];
+  const [standing, buttons] = [new Standing(), element('div', { class: 'tools' })];
   const facts = element('dl', { class: 'tiles' });
   const config = element('dl', { class: 'card pairs' });
   const charts = new Charts(name, [
@@ -69,35 +67,35 @@ export function streamPage(name: StreamName): Page {
     element: element(
       'div',
       {},
-      heading(name.stream, [link('#/streams', 'Streams'), ` in ${name.account}`], state, buttons),
-      advice,
+      heading(name.stream, [link('#/streams', 'Streams'), ` in ${name.account}`], standing.chips, buttons),
+      standing.advice,
       content,
     ),
     async refresh() {
       const [row, details, listed] = await Promise.all([
-        findStream(name),
+        standing.followStream(name),
         view('stream', name),
         view('consumers', { ...name, limit: 200 }),
         charts.refresh(),
       ]);
       info = details.rows[0]?.info;
-      content.hidden = buttons.hidden = state.hidden = row === undefined;
-      if (row === undefined) {
-        update(advice, element('p', {}, 'There is no such stream.'));
-        return;
-      }
-      update(state, conditionChips(row.conditions));
+      content.hidden = buttons.hidden = row === undefined;
+      if (row === undefined) return;
       update(buttons, ...buttonsOf(name, row, () => info));
-      update(advice, ...adviceBoxes(row.conditions));
       update(facts, ...factItems(factsOf(row, info)));
       update(config, ...(info === undefined ? ['The leader does not report it.'] : configItems(info.config)));
-      consumers.show(listed);
+      consumers.show({ ...listed, doubt: doubtOfLeader(info) });
       await subjects.refresh(row, info);
     },
     close: () => {
       charts.close();
     },
   };
+}
+
+/** Only the leader knows all consumers and subjects of a stream, and only it reports `info`. */
+function doubtOfLeader(info: StreamInfo | undefined): string | undefined {
+  return info === undefined ? 'no leader answers for the stream' : undefined;
 }
 
 function factsOf(row: StreamRow, info: StreamInfo | undefined): ShownFact[] {
@@ -161,14 +159,21 @@ function subjectsPart(name: StreamName) {
   );
   const load = async ({ lastSeq = 0, messages = 0 }: StreamRow, info: StreamInfo | undefined): Promise<void> => {
     const isCheap = (info?.state.num_subjects ?? 0) <= FEW_SUBJECTS;
-    const version = `${changeCount()} ${isCheap ? `${lastSeq} ${messages}` : ''}`;
+    const version = `${changeCount()} ${info === undefined} ${isCheap ? `${lastSeq} ${messages}` : ''}`;
     if (version === loadedVersion && performance.now() - loadedMs < SUBJECTS_REFRESH_MS) return;
     const subject = filter.value.trim();
     const { subjects, total, isRanked } = await request('subjects', { ...name, subject });
     if (subject === filter.value.trim()) loadedMs = performance.now();
     loadedVersion = version;
     const order = isRanked ? 'most messages first' : 'too many to rank: narrow the filter';
-    table.show(subjects, total === 0 ? 'No subjects' : `${subjects.length} of ${countOf(total, 'subject')}, ${order}`);
+    table.show(
+      subjects,
+      listCaption(
+        { total, doubt: doubtOfLeader(info) },
+        `${subjects.length} of ${countOf(total, 'subject')}, ${order}`,
+        'No subjects',
+      ),
+    );
   };
   return {
     element: gate.element,

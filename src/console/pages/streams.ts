@@ -1,10 +1,9 @@
 /** The console's list of streams, and the columns that other lists of streams share with it. */
 import type { StreamRow } from '../shapes.ts';
-import { streamAddress, type StreamName } from '../parts/addresses.ts';
+import { streamAddress } from '../parts/addresses.ts';
 import { editConfig, savedText } from '../parts/configuration.ts';
 import { conditionChips, link, type Page } from '../parts/elements.ts';
 import { bytes, count, Rates } from '../parts/format.ts';
-import { tie } from '../parts/identity.ts';
 import { listPage } from '../parts/list-page.ts';
 import { api } from '../parts/rights.ts';
 import { change, loginAccount, mayChange, offer, view } from '../parts/server.ts';
@@ -26,13 +25,6 @@ export function streamsPage(): Page {
       offer(() => mayChange(loginAccount() ?? '', api('STREAM.CREATE.*')), 'New stream …', createStream, 'primary'),
     ],
   });
-}
-
-/** Fetches the figures of one stream, and ties `name` to it. Undefined: there is no such stream. */
-export async function findStream(name: StreamName): Promise<StreamRow | undefined> {
-  const [row] = (await view('streams', name)).rows;
-  tie(name, row);
-  return row;
 }
 
 export function streamKey({ account, name }: StreamRow): string {

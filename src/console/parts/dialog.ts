@@ -16,7 +16,7 @@ export class Warning extends Error {
 
 export interface DialogQuestion {
   readonly title: string;
-  readonly text?: string;
+  readonly text?: string | undefined;
   readonly fields?: readonly Child[];
   /** Text of the button that submits. */
   readonly confirm: string;

@@ -28,6 +28,11 @@ export function bytes(value: number | undefined): string {
   return value === undefined ? MISSING : formatShortBytes(value);
 }
 
+/** Writes a rate, which is unknown until it has been measured twice. */
+export function perSecond(rate: number | undefined, format = count): string {
+  return rate === undefined ? '…' : `${format(rate)}/s`;
+}
+
 export function duration(seconds: number): string {
   return formatRoughly(seconds * SECOND_MS, { min: MINUTE_MS, h: HOUR_MS, d: 2 * DAY_MS });
 }
@@ -38,6 +43,16 @@ export function time(moment: string | number): string {
   const isToday = date.toDateString() === new Date().toDateString();
   const clock = date.toLocaleTimeString(undefined, { hourCycle: 'h23' });
   return isToday ? clock : `${date.toLocaleDateString()} ${clock}`;
+}
+
+/** Says what a list has: `some`, or `none` only if that is certain. `doubt`: why rows may be missing. */
+export function listCaption(
+  { total, doubt }: { readonly total: number; readonly doubt: string | undefined },
+  some: string,
+  none: string,
+): string {
+  if (doubt === undefined) return total === 0 ? none : some;
+  return total === 0 ? `Unknown, because ${doubt}` : `${some}. Some may be missing, because ${doubt}`;
 }
 
 /** Computes the growth rates of counters. Only the samples of the last two refreshes are kept. */
@@ -52,14 +67,14 @@ export class Rates {
   }
 
   /** Writes the counter's growth per second, which is unknown for its first sample. */
-  of(key: string, value: number | undefined, atMs: number): string {
+  of(key: string, value: number | undefined, atMs: number, format = count): string {
     if (value === undefined) return MISSING;
     const before = this.#before.get(key);
     // A sample that is no newer than the previous one keeps the previous rate.
     const isSame = before !== undefined && atMs <= before.atMs;
     const rate = before && !isSame ? Math.max(0, ((value - before.value) * 1000) / (atMs - before.atMs)) : before?.rate;
     this.#now.set(key, isSame ? before : { value, atMs, rate });
-    return rate === undefined ? '…' : `${count(rate)}/s`;
+    return perSecond(rate, format);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Builds a page that is one long list, with search, a filter by state, sorting and paging. */
 import type { RowState, ViewRows } from '../shapes.ts';
 import { button, element, heading, input, labelled, update, type Child, type Page } from './elements.ts';
-import { exact, type Rates } from './format.ts';
+import { exact, listCaption, type Rates } from './format.ts';
 import { CHANGED, view, type QueryParameters } from './server.ts';
 import { Table, type TableSettings } from './table.ts';
 
@@ -54,35 +54,33 @@ export function listPage<Name extends Listed>(settings: ListSettings<Name>): Pag
   });
   const pager = element('nav', { class: 'tools', 'aria-label': 'Pages', hidden: true }, previous, next);
   const buttons = element('div', { class: 'tools' });
-  const silent = element('p', { class: 'warn' });
   return {
     element: element(
       'div',
       {},
       heading(settings.title, [], buttons),
       element('div', { class: 'tools' }, labelled('Search', search), labelled('State', state)),
-      silent,
       table.element,
       pager,
     ),
     async refresh() {
       const asked = { ...settings.fixed, search: search.value, state: state.value, sort, offset, limit: ROWS };
       const shown = await view(settings.view, asked);
-      const { rows, counts, silent: servers } = shown;
+      const { rows, counts } = shown;
       ({ total } = shown);
       if (rows.length === 0 && asked.offset > 0) showFrom(Math.max(0, asked.offset - ROWS));
       const column = settings.columns.find((each) => each.sort === asked.sort);
       const order = column === undefined ? 'trouble first, then the busiest' : `by ${column.title.toLowerCase()}`;
       const range = total > ROWS ? `${exact(asked.offset + 1)} to ${exact(asked.offset + rows.length)}` : rows.length;
+      const end = !hasNext() && offset + ROWS < total ? '. The list ends here, so search for the rest' : '';
       settings.rates?.begin();
-      table.show(rows, total === 0 ? 'None found' : `${range} of ${exact(total)}, ${order}`, asked.sort);
+      table.show(rows, listCaption(shown, `${range} of ${exact(total)}, ${order}${end}`, 'None found'), asked.sort);
       for (const [each, option] of options) update(option, `${STATES[each]} (${exact(counts[each])})`);
       pager.hidden = total <= ROWS;
       // Unlike `disabled`, this leaves the focus on the button when the first or last page is reached.
       previous.ariaDisabled = String(offset === 0);
       next.ariaDisabled = String(!hasNext());
       update(buttons, ...(settings.buttons?.() ?? []));
-      update(silent, servers.length > 0 && `The list may be incomplete: no answer from ${servers.join(', ')}.`);
     },
   };
 }

@@ -6,7 +6,7 @@ export class LoginGate {
   readonly element: HTMLElement;
   readonly #account: string | undefined;
   readonly #subject: string;
-  readonly #hint = element('p', { class: 'hint' });
+  readonly #hint = element('p', { class: 'hint' }, 'Loading …');
   readonly #content: HTMLElement;
 
   /** `subject`: what the content shows, for example "messages". Without `account`, any login opens the gate. */
@@ -26,6 +26,8 @@ export class LoginGate {
     const isOpen = may().messages && account !== undefined && account === (this.#account ?? account);
     this.#content.hidden = !isOpen;
     if (isOpen) {
+      // Only an error stays during the load. The content says by itself that it is loading.
+      if (this.#hint.querySelector('.bad') === null) update(this.#hint);
       const problem = await load().then(() => undefined, messageOf);
       update(this.#hint, problem !== undefined && element('span', { class: 'bad' }, problem));
     } else if (may().messages) {

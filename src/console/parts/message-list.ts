@@ -5,6 +5,8 @@ import { countOf } from './format.ts';
 import { act, changeCount } from './server.ts';
 
 export const PAGE_SIZE = 25;
+/** The server ends a page after a bounded search, even if that found nothing. So many such pages are read in a row. */
+const MAX_EMPTY_PAGES = 4;
 
 export interface MessageListSettings {
   /** Loads the first page, or the one that the former page names as its `next`. */
@@ -21,12 +23,14 @@ export class MessageList {
   readonly #settings: MessageListSettings;
   readonly #list = element('div', { class: 'messages' });
   readonly #status = element('span', { class: 'faint' });
+  readonly #end = element('span', { class: 'faint' });
   readonly #older = button('Load older', () => act(() => this.#showOlder()));
   readonly #resume = button('Follow again', () => act(() => this.#followAgain()));
   #items = new Map<string, HTMLDetailsElement>();
   #next: EntryPage['next'];
   #unread: number | undefined;
-  #hasOlderPages = false;
+  /** How many pages the user has asked for. */
+  #pages = 1;
   /** The state of the stream that the list shows. Undefined: the list must be loaded. */
   #version: string | undefined;
   #hasFailed = false;
@@ -39,7 +43,7 @@ export class MessageList {
   constructor(settings: MessageListSettings) {
     this.#settings = settings;
     const head = element('div', { class: 'status' }, this.#status, this.#resume);
-    this.element = element('div', {}, head, this.#list, element('div', { class: 'tools' }, this.#older));
+    this.element = element('div', {}, head, this.#list, element('div', { class: 'status' }, this.#end, this.#older));
     this.#list.addEventListener('toggle', this.#showStatus, { capture: true });
     this.#showStatus();
   }
@@ -50,23 +54,30 @@ export class MessageList {
 
   /** Makes the next `follow` load the first page, whatever the user is reading. */
   reset(): void {
-    this.#version = undefined;
-    this.#resets++;
+    this.#pages = 1;
+    this.#release();
   }
 
-  /** Loads the first page again if `stream` has changed. */
+  /** Makes the next `follow` load its pages again, whatever the user is reading. */
+  #release(): void {
+    this.#version = undefined;
+    this.#resets++;
+    this.#showStatus();
+  }
+
+  /** Loads the list again if `stream` has changed. */
   async follow(stream: StreamRow | undefined): Promise<void> {
     this.element.hidden = stream === undefined;
-    if (stream === undefined) throw new Error('There is no such stream.');
+    if (stream === undefined) return;
     // The user expects to see an own change, even while reading.
-    if (this.#changes !== changeCount()) this.reset();
+    if (this.#changes !== changeCount()) this.#release();
     this.#changes = changeCount();
     const { lastSeq = 0, messages = 0, leader, origins } = stream;
     const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined} ${origins.length}`, this.#resets];
     this.#isBehind = version !== this.#version;
     this.#showStatus();
     if ((version === this.#version && !this.#hasFailed) || this.#isHeld()) return;
-    const page = await this.#settings.load(undefined).catch((error: unknown) => {
+    const page = await this.#load(undefined, this.#pages).catch((error: unknown) => {
       this.#hasFailed = true;
       this.#showStatus();
       throw error;
@@ -75,21 +86,32 @@ export class MessageList {
     if (resets !== this.#resets || this.#isHeld()) return;
     const kept = this.#items;
     this.#items = new Map();
-    this.#hasOlderPages = false;
     this.#version = version;
     this.#isBehind = false;
     this.#add(page, kept);
   }
 
+  /** Returns `count` pages as one. */
+  async #load(from: EntryPage['next'], count: number): Promise<EntryPage> {
+    const messages: ShownMessage[] = [];
+    for (let [next, full, empty] = [from, 0, 0]; ;) {
+      const page = await this.#settings.load(next);
+      messages.push(...page.messages);
+      ({ next } = page);
+      const isEnough = page.messages.length > 0 ? ++full === count : ++empty === count * MAX_EMPTY_PAGES;
+      if (isEnough || next === undefined) return { ...page, messages };
+    }
+  }
+
   /** True while the user reads a message or an older page, which must not move away. */
   #isHeld(): boolean {
-    return this.#version !== undefined && (this.#hasOlderPages || [...this.#items.values()].some(({ open }) => open));
+    return this.#version !== undefined && (this.#pages > 1 || [...this.#items.values()].some(({ open }) => open));
   }
 
   async #showOlder(): Promise<string> {
     const [next, resets] = [this.#next, this.#resets];
-    this.#hasOlderPages = true;
-    const page = await this.#settings.load(next);
+    this.#pages++;
+    const page = await this.#load(next, 1);
     if (resets === this.#resets && next === this.#next) this.#add(page, this.#items);
     return '';
   }
@@ -116,7 +138,13 @@ export class MessageList {
     this.#unread = unread;
     const shown: Element[] = [...this.#items.values()];
     if (shown.length === 0) {
-      shown.push(element('p', { class: 'faint' }, next === undefined ? this.#settings.none : 'None so far.'));
+      shown.push(
+        element(
+          'p',
+          { class: 'faint' },
+          next === undefined ? this.#settings.none : 'None in the part searched so far.',
+        ),
+      );
     }
     // Items that stay are not moved, so that they keep the focus.
     for (const child of [...this.#list.children]) if (!shown.includes(child)) child.remove();
@@ -128,7 +156,7 @@ export class MessageList {
 
   #order(): string {
     const [{ noun }, { size }, unread] = [this.#settings, this.#items, this.#unread];
-    if (noun === undefined || this.#version === undefined) return 'newest first';
+    if (noun === undefined) return 'newest first';
     if (unread === undefined) return `newest first. The ${noun}s can't be sorted here, so search for a whole name`;
     return `${unread === 0 ? '' : `${size} of up to `}${countOf(size + unread, noun)} by name`;
   }
@@ -137,7 +165,9 @@ export class MessageList {
     const isHeld = this.#isHeld();
     const paused = `Paused while you read${this.#isBehind ? ', and out of date' : ''}`;
     const state = isHeld ? paused : 'Live';
-    update(this.#status, this.#hasFailed ? 'Not up to date' : `${state}, ${this.#order()}`);
+    const shown = this.#version === undefined ? 'Loading …' : `${state}, ${this.#order()}`;
+    update(this.#status, this.#hasFailed ? 'Not up to date' : shown);
+    update(this.#end, typeof this.#next === 'number' && `Searched back to sequence ${this.#next + 1}`);
     update(this.#older, this.#unread === undefined ? 'Load older' : 'Load more');
     this.#resume.hidden = !isHeld;
     this.#older.hidden = this.#next === undefined;

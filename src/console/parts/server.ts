@@ -93,11 +93,16 @@ export function loginAccount(): string | undefined {
   return login?.account;
 }
 
+export interface Shown<Row> extends View<Row> {
+  /** Why rows may be missing. Undefined: the view is complete. */
+  readonly doubt: string | undefined;
+}
+
 /** Fetches a view. Rejects with a message for the user. */
 export async function view<Name extends ViewName>(
   name: Name,
   parameters: QueryParameters = {},
-): Promise<View<ViewRows[Name]>> {
+): Promise<Shown<ViewRows[Name]>> {
   const query = new URLSearchParams(Object.entries(parameters).map(([key, value]) => [key, String(value)]));
   const signal = AbortSignal.timeout(VIEW_TIMEOUT_MS);
   const response = await fetch(`console/data/${name}?${query.toString()}`, { signal }).catch(() => undefined);
@@ -107,7 +112,10 @@ export async function view<Name extends ViewName>(
   update(byId('cluster-name'), shown.clusterName);
   byId('doubt').hidden = !shown.isListInDoubt;
   showUser();
-  return shown;
+  if (shown.isListInDoubt) return { ...shown, doubt: 'this server is not up to date with the cluster' };
+  // The server that gathers the view lists the streams of silent servers too.
+  const isComplete = shown.silent.length === 0 || name === 'streams';
+  return { ...shown, doubt: isComplete ? undefined : `there is no answer from ${shown.silent.join(', ')}` };
 }
 
 /** The request may or may not have been carried out. */

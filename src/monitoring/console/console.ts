@@ -13,6 +13,7 @@ import { ACTIONS, withoutContent, type ActionInput } from './actions/index.ts';
 import { findAsset, PAGE_HEADERS } from './assets.ts';
 import { ConsentNeeded, ConsoleError, Unanswered } from './console-error.ts';
 import { Gathering, type ConsolePeers } from './gathering.ts';
+import { isListInDoubt } from './rows.ts';
 import { UserSession, type SessionParts } from './user-session.ts';
 import { viewRequest } from './view-request.ts';
 import { Views } from './views.ts';
@@ -66,10 +67,7 @@ export class Console {
     const { sources } = this.#parts;
     const { clusterName } = sources.jetStream()?.meta ?? { clusterName: undefined };
     const hasMqtt = sources.options().mqtt !== undefined;
-    const { jetStream, meta } = sources.readiness();
-    const isListInDoubt =
-      jetStream !== 'off' && (jetStream === 'down' || (meta !== 'current' && meta !== 'standalone'));
-    const ofServer = { clusterName, isListInDoubt, hasMqtt, may: { messages, actions } };
+    const ofServer = { clusterName, isListInDoubt: isListInDoubt(sources), hasMqtt, may: { messages, actions } };
     return json(200, { ...(await this.#gathering.view(view)), ...ofServer });
   }
 

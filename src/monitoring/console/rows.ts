@@ -44,6 +44,7 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
     version: sources.version,
     isUp: true,
     consoleUrl: consoleUrl(sources),
+    isListInDoubt: isListInDoubt(sources),
     isMetaLeader: sources.metaLeader()?.name === identity.serverName,
     conditions,
     ...counts,
@@ -61,6 +62,12 @@ export async function serverRow(sources: MonitoringSources): Promise<Row> {
     atMs: Date.now(),
     rank: rankOf(conditions),
   } satisfies ServerRow;
+}
+
+/** Whether this server can't tell that it knows all streams. After a start it knows none until it has found a majority. */
+export function isListInDoubt(sources: MonitoringSources): boolean {
+  const { jetStream, meta } = sources.readiness();
+  return jetStream !== 'off' && (jetStream === 'down' || (meta !== 'current' && meta !== 'standalone'));
 }
 
 /** A listener on all interfaces is reached by the host that the server advertises to clients. */

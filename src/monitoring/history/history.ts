@@ -25,7 +25,7 @@ const UNKNOWN_BACKLOG: readonly number[] = [NaN, NaN];
 export interface HistoryParts {
   readonly runtime: Pick<Runtime, 'after' | 'defer' | 'monotonicMs' | 'wallUs'>;
   readonly logger: Logger;
-  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica' | 'nodes' | 'streams'>;
+  readonly loads: Pick<LoadSources, 'replicas' | 'ledReplica' | 'nodes' | 'streams' | 'metaLeader'>;
   readonly traffic: () => Pick<TrafficTotals, 'inClientMsgs' | 'outClientMsgs'>;
   /** False while the console is switched off. */
   readonly isWanted: () => boolean;
@@ -138,7 +138,9 @@ export class History {
   /** Offers a series to each stream and consumer, and adds up the backlog. Yields after each of them. */
   *#sweepAll(): Generator<void> {
     let [unprocessed, outstanding] = [0, 0];
-    let isComplete = true;
+    // Without a meta leader, this server may not know of all streams.
+    const meta = this.#parts.loads.metaLeader();
+    let isComplete = meta === undefined || meta.name !== undefined;
     for (const stream of this.#parts.loads.replicas()) {
       if (stream.leads) {
         const { account, name } = stream;
