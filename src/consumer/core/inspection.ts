@@ -19,6 +19,7 @@ export function inspect(
 ): ConsumerInspection {
   return {
     outstanding: oldestOutstanding(environment, { ledger, order }, limit),
+    stranded: stranded(ledger).take(limit).toArray(),
     pulls: pulls
       .first(limit)
       .map(({ target, remaining }) => ({ inbox: fromByteString(target.subject), wanted: remaining })),
@@ -50,6 +51,12 @@ function oldestOutstanding(
     });
   }
   return oldest;
+}
+
+function* stranded({ state: { exhausted, jobs } }: Ledger): Generator<ConsumerInspection['stranded'][number]> {
+  for (const { seq, deliveries } of jobs?.dead ?? []) yield { seq, deliveries, isDead: true };
+  // A message without attempts has expired, and its dead letter is stored.
+  for (const [seq, deliveries] of exhausted) if (deliveries > 0) yield { seq, deliveries, isDead: false };
 }
 
 /** For how long a client has had the message that it has had longest, in its present attempt. */

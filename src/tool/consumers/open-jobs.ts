@@ -1,4 +1,4 @@
-/** The command `consumer jobs`, which lists the messages that wait for an ack, and the workers that have them. */
+/** The command `consumer jobs`, which lists the messages that wait for an ack, with their workers, and stranded ones. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { MAX_OPEN_JOBS, OPEN_JOBS_HEADER, type OpenJobJson } from '../../base/api/open-jobs.ts';
 import { formatAddress } from '../../base/text/address.ts';
@@ -21,6 +21,9 @@ interface Worker {
 }
 
 type OpenJob = Omit<OpenJobJson, 'worker'> & { readonly worker?: Worker | undefined };
+
+type JobLists = Readonly<Record<'open_jobs' | 'stranded_jobs', readonly OpenJobJson[]>>;
+type InfoWithJobs = ConsumerInfo & { readonly millrace?: Partial<JobLists> & { readonly num_stranded?: number } };
 
 interface ConnectionsAnswer {
   readonly server: { readonly name: string };
@@ -47,32 +50,36 @@ const COLUMNS: readonly Column<OpenJob>[] = [
   { title: 'Address', cell: ({ worker }) => worker?.address ?? '' },
 ];
 
-function stateOf({ held, due_in: dueIn }: OpenJob): string {
+function stateOf({ held, due_in: dueIn, stranded }: OpenJob): string {
+  if (stranded !== undefined) return stranded === 'out_of_attempts' ? 'out of attempts' : 'waits for its dead letter';
   if (held !== undefined) return `held for ${time(held)}`;
   return dueIn === undefined || dueIn === 0 ? 'waits for a worker' : `due in ${time(dueIn)}`;
 }
 
 export const JOBS = command({
-  summary: 'List the messages that wait for an ack, and the workers that have them',
+  summary: 'List the unfinished messages, and the workers that have them',
   details:
-    'The oldest come first. Only a pull consumer with a job setting, such as --max-per-worker, knows its workers.',
+    'The oldest come first, and those that get no further attempt last. Only a pull consumer with a job setting, such as --max-per-worker, knows its workers.',
   parameters: {
     stream: STREAM,
     consumer: NAME,
-    count: withDefault(count(`How many to list, at most ${MAX_OPEN_JOBS}`, { short: 'n' }), 20),
+    count: withDefault(count(`How many of each kind to list, at most ${MAX_OPEN_JOBS}`, { short: 'n' }), 20),
   },
   examples: ['consumer jobs ORDERS worker'],
   run: async ({ stream, consumer, count: limit }, context) => {
     const { info, jobs } = await infoWithJobs(context, `${stream}.${consumer}`, limit);
-    if (jobs === undefined && info.num_ack_pending > 0)
+    if (jobs === undefined && info.num_ack_pending + (info.millrace?.num_stranded ?? 0) > 0)
       throw new ToolError('this server can not list open jobs, or its disk has paused');
     await context.output.document(jobs ?? [], () => jobsText(info, jobs ?? [], context.output));
   },
 });
 
-export function jobsText({ num_ack_pending: total }: ConsumerInfo, jobs: readonly OpenJob[], output: Output): string {
-  const rest = total > jobs.length ? `These are the oldest of ${formatCount(total)} open jobs.\n` : '';
-  return output.table(COLUMNS, jobs, 'No message waits for an ack.') + rest;
+export function jobsText(info: InfoWithJobs, jobs: readonly OpenJob[], output: Output): string {
+  const { open_jobs: open = [], stranded_jobs: stranded = [], num_stranded: numStranded = 0 } = info.millrace ?? {};
+  const rest = (shown: number, total: number, kind: string): string =>
+    total > shown ? `These are the first ${formatCount(shown)} of ${formatCount(total)} ${kind} jobs.\n` : '';
+  const ends = rest(open.length, info.num_ack_pending, 'open') + rest(stranded.length, numStranded, 'stranded');
+  return output.table(COLUMNS, jobs, 'No message waits for an ack.') + ends;
 }
 
 /** `path`: the stream and the consumer, with a dot. `jobs` is undefined if the server lists none. */
@@ -80,12 +87,11 @@ export async function infoWithJobs(
   context: Context,
   path: string,
   limit: number,
-): Promise<{ readonly info: ConsumerInfo; readonly jobs: readonly OpenJob[] | undefined }> {
-  type Answer = ConsumerInfo & { readonly millrace?: { readonly open_jobs?: readonly OpenJobJson[] } };
+): Promise<{ readonly info: InfoWithJobs; readonly jobs: readonly OpenJob[] | undefined }> {
   const api = await context.api();
   const headers = api.connection.info?.headers === true ? { [OPEN_JOBS_HEADER]: String(limit) } : undefined;
-  const info = await api.request<Answer>(`CONSUMER.INFO.${path}`, undefined, headers);
-  const listed = info.millrace?.open_jobs;
+  const info = await api.request<InfoWithJobs>(`CONSUMER.INFO.${path}`, undefined, headers);
+  const listed = info.millrace?.open_jobs?.concat(info.millrace.stranded_jobs ?? []);
   const workers = await findWorkers(context, new Set(listed?.flatMap(({ worker }) => worker ?? [])));
   return { info, jobs: listed?.map((job) => ({ ...job, worker: workers.get(job.worker ?? '') })) };
 }
