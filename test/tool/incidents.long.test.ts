@@ -74,6 +74,69 @@ test('open jobs show their key, and their worker on whichever node, to a user wh
   }
 });
 
+test('jobs that are out of attempts, or whose dead letter fails, are listed after the open ones', async () => {
+  await output('stream add SPENT --subjects "spent.*" --retention workqueue --replicas 3');
+  await output('consumer add SPENT tried --filter spent.tried --max-deliver 1 --ack-wait 1h');
+  await output('consumer add SPENT dead --filter spent.dead --dead-letter nowhere');
+  await output('pub spent.tried job --count 4 -J -q');
+  await output('pub spent.dead job -J -q');
+  await output('consumer next SPENT tried --count 3 --nak');
+  await output('consumer next SPENT tried --no-ack');
+  await output('consumer next SPENT dead --term');
+  const lists = (line: string, expected: RegExp): Promise<unknown> =>
+    waitFor(`${line} matches ${expected}`, async () => expected.test(await output(line)));
+  await lists(
+    'consumer jobs SPENT tried --count 2',
+    /\n +4 .* held for .*\n +1 +\S+ +1 +out of attempts *\n +2 .*\nThese are the first 2 of 3 stranded jobs\.\n$/,
+  );
+  await lists('consumer jobs SPENT dead', /\n +5 +\S+ +1 +waits for its dead letter *\n$/);
+  await output('stream cluster step-down SPENT');
+  await output('stream rmm SPENT 2 --force');
+  const jobs = (await millrace.json(['consumer', 'jobs', 'SPENT', 'tried'])) as { seq: number; stranded?: string }[];
+  assert.deepEqual(
+    jobs.map(({ seq, stranded }) => `${seq} ${stranded}`),
+    ['4 undefined', '1 out_of_attempts', '3 out_of_attempts'],
+  );
+  await output('stream purge SPENT --force');
+  for (const name of ['tried', 'dead']) await lists(`consumer jobs SPENT ${name}`, /^No message waits/);
+});
+
+test('the reports rank clients by what they send now, in messages or bytes, and kick disconnects one', async () => {
+  const urls = millrace.url.split(',');
+  const open = (name: string, at: number) => connect({ servers: urls[at]!, name, reconnect: false });
+  const [idle, chatty, bulky] = await Promise.all([open('idle', 0), open('chatty', 1), open('bulky', 2)]);
+  for (let sent = 0; sent < 20_000; sent++) idle.publish('earlier', new Uint8Array(1000));
+  await idle.flush();
+  const traffic = setInterval(() => {
+    for (let sent = 0; sent < 20; sent++) chatty.publish('now');
+    bulky.publish('now', new Uint8Array(1000));
+  }, 10);
+  const ranking = async (report: string): Promise<string | undefined> =>
+    (await output(`server report ${report} ${ADMIN}`)).match(/idle|chatty|bulky/g)?.join(' ');
+  try {
+    const expected = {
+      'connections --duration 300ms': 'chatty bulky idle',
+      'connections --duration 300ms --sort in-bytes --account SHOP --top 2': 'bulky idle',
+      'connections --duration 0s --top 1': 'idle',
+      'connections --duration 300ms --host n3': 'bulky',
+      'busy --duration 300ms': 'chatty bulky',
+      'busy --duration 300ms --sort in-bytes': 'bulky chatty',
+    };
+    assert.deepEqual(await Promise.all(Object.keys(expected).map(ranking)), Object.values(expected));
+    clearInterval(traffic);
+
+    const kick = `server kick n2 ${chatty.info!.client_id}`;
+    assert.match((await run(kick)).stderr, /needs a user of the system account/);
+    assert.match(await output(`${kick} ${ADMIN}`), /^n2 has disconnected client \d+/);
+    await chatty.closed();
+    assert.match((await run(`${kick} ${ADMIN}`)).stderr, /n2: no such client/);
+    await Promise.all([idle.flush(), bulky.flush()]);
+  } finally {
+    clearInterval(traffic);
+    await Promise.all([idle, chatty, bulky].map((client) => client.close()));
+  }
+});
+
 test('a busy node names the account and the call, and gives its profile only to the system account', async () => {
   await output('stream add POLLED --subjects polled');
   const client = await connect({ servers: millrace.url.split(',') });

@@ -10,6 +10,7 @@ import { ACCOUNT_RESTORE } from '../restore/index.ts';
 import { INFO } from './info.ts';
 import { MAPPINGS } from './mappings.ts';
 import { ACKNOWLEDGE_LOSS } from './operations/acknowledge-loss.ts';
+import { KICK } from './operations/kick.ts';
 import { DRAIN, STEP_DOWN } from './operations/leave.ts';
 import { CONFIG } from './operations/reload.ts';
 import { PEER_REMOVE } from './operations/remove.ts';
@@ -62,6 +63,7 @@ export const SERVER = group({
     watch: WATCH,
     request: REQUEST,
     profile: PROFILE,
+    kick: KICK,
     config: CONFIG,
     drain: DRAIN,
     'step-down': STEP_DOWN,

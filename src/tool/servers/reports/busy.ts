@@ -1,16 +1,18 @@
-/** The report `server report busy`: the accounts and API calls that keep each server busy now. */
+/** The report `server report busy`: the clients, accounts and API calls that keep each server busy now. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Context } from '../../context.ts';
 import { isNoResponders, ToolError } from '../../failure.ts';
 import type { Column } from '../../output/index.ts';
-import { count, duration, withDefault } from '../../parameters/index.ts';
+import { choice, count, duration, withDefault } from '../../parameters/index.ts';
 import { formatCount } from '../../units.ts';
 import { type AnsweringServer, documentOf, documentsOf, type Traffic } from '../all-servers.ts';
+import { CLIENT_COLUMNS, measureClients, trafficColumn } from './clients.ts';
 import { FILTERS, isMeant, type Report } from './report.ts';
 
 const PARAMETERS = {
   ...FILTERS,
   duration: withDefault(duration('How long to measure'), 1000, '1s'),
+  sort: withDefault(choice('Rank clients and accounts by messages or by bytes', ['in-msgs', 'in-bytes']), 'in-msgs'),
   top: withDefault(count('Most rows in each table'), 10),
 } as const;
 
@@ -48,13 +50,17 @@ const columns = (title: string): readonly Column<Rate>[] => [
 
 export const BUSY: Report<typeof PARAMETERS> = {
   name: 'busy',
-  summary: 'Show which accounts and API calls keep the servers busy',
+  summary: 'Show which clients, accounts and API calls keep the servers busy',
   parameters: PARAMETERS,
   prepare: (input, context) => async () => {
     const uncounted = new Set<string>();
-    const before = await readCounters(context, isMeant(input), uncounted);
-    await delay(input.duration);
-    const after = await readCounters(context, isMeant(input), uncounted);
+    const unit = input.sort === 'in-bytes' ? 'bytes' : 'msgs';
+    const read = (): Promise<Counter[]> => readCounters(context, isMeant(input), unit, uncounted);
+    const [[before, after], measured] = await Promise.all([
+      read().then(async (first) => [first, await delay(input.duration).then(read)] as const),
+      measureClients(context, { ...input, by: `in_${unit}` }),
+    ]);
+    const clients = measured.filter(({ per_second: rates }) => (rates?.in_msgs ?? 0) > 0).slice(0, input.top);
     for (const name of uncounted) context.note(`${name} does not count its API calls.`);
     const busiest = (ofCalls: boolean): Rate[] =>
       ratesBetween(
@@ -64,10 +70,15 @@ export const BUSY: Report<typeof PARAMETERS> = {
     const [messages, calls] = [busiest(false), busiest(true)];
     const { output } = context;
     const tables = [
-      output.table(columns('Messages'), messages, 'No messages.'),
+      output.table(
+        [...CLIENT_COLUMNS, trafficColumn('In per second', 'in', (row) => row.per_second)],
+        clients,
+        'No client sends.',
+      ),
+      output.table(columns(unit === 'bytes' ? 'Bytes' : 'Messages'), messages, 'No messages.'),
       output.table(columns('API call'), calls, 'No API calls.'),
     ];
-    return { document: { messages, calls }, text: tables.join('\n') };
+    return { document: { clients, messages, calls }, text: tables.join('\n') };
   },
 };
 
@@ -75,6 +86,7 @@ export const BUSY: Report<typeof PARAMETERS> = {
 async function readCounters(
   context: Context,
   isAsked: (answer: { readonly server: AnsweringServer }) => boolean,
+  unit: keyof Traffic,
   uncounted: Set<string>,
 ): Promise<Counter[]> {
   const startMs = performance.now();
@@ -86,8 +98,8 @@ async function readCounters(
   );
   const ofServers = answers.filter(isAsked).map(async ({ server, data }) => {
     const messages = data.account_statz.flatMap(({ acc: account, received, sent }) => [
-      { account, what: 'in', count: received.msgs, isCall: false, atMs: startMs },
-      { account, what: 'out', count: sent.msgs, isCall: false, atMs: startMs },
+      { account, what: 'in', count: received[unit], isCall: false, atMs: startMs },
+      { account, what: 'out', count: sent[unit], isCall: false, atMs: startMs },
     ]);
     const handled = await handledCalls(context, server);
     if (handled === undefined) uncounted.add(server.name);

@@ -13,7 +13,7 @@ export const FILTERS = {
   cluster: nonEmpty(text('Only servers of this cluster', { placeholder: 'NAME' })),
 } as const;
 
-type Filters = Input<typeof FILTERS>;
+export type Filters = Input<typeof FILTERS>;
 
 export function isMeant({ host, cluster }: Filters): (answer: { readonly server: AnsweringServer }) => boolean {
   return ({ server }) =>
