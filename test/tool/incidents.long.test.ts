@@ -34,7 +34,7 @@ test('a queue that would drop jobs gets warnings, and its losses show in the inf
   const added = await run('stream add FULL --subjects full --retention workqueue --max-msgs 2 --max-age 1h');
   assert.match(added.stderr, /^Warning: .*--discard new/);
   assert.match((await run('consumer add FULL w')).stderr, /^Warning: .*--max-age/);
-  await waitFor('the cluster counts drops', async () => /apply level +ok +10/.test((await run('server check')).stdout));
+  await waitFor('the cluster counts drops', async () => /apply level +ok +11/.test((await run('server check')).stdout));
   await output('pub full job --count 7 -J -q');
   assert.match(await output('consumer info FULL w'), /Dropped unfinished:? +5, the last \S+ ago by max_msgs/);
   const check = await run('server check');
