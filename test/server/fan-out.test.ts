@@ -1,120 +1,26 @@
 /** Tests runs: their readers get the bytes of single deliveries, and never pay for the time that they wait for the node. */
 import assert from 'node:assert/strict';
-import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { SHORT_WRITE_DEADLINE_MS } from '../../src/base/time-limits.ts';
-import type { ConnectionLimits } from '../../src/server/connection-context.ts';
-import type { ClientConnection } from '../../src/server/connection.ts';
-import { type Authenticator, type Identity, openAuthenticator } from '../../src/server/rights/connection-auth.ts';
-import { UserPermissions } from '../../src/server/rights/permissions.ts';
 import { LINGER_MS } from '../../src/server/time-limits.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { Random } from '../sim/random.ts';
-import { startServer, type TestServer, until } from './harness.ts';
+import { until } from './harness.ts';
+import {
+  assertAllReleased,
+  crowd,
+  drained,
+  identityOf,
+  KIB,
+  MIB,
+  type Node,
+  pass,
+  Peer,
+  startNode,
+} from './held-peers.ts';
 
-const KIB = 1024;
-const MIB = 1024 * KIB;
 const HEADERS = 'NATS/1.0\r\nA: b\r\n\r\n';
-
-/** The user's name is its account, and then perhaps a subject that it may not receive. */
-function identityOf(user: string): Identity {
-  const [account = '', denied] = user.split(' ');
-  const subscribe = { allow: undefined, deny: denied === undefined ? [] : [denied] };
-  const permissions = new UserPermissions({ publish: { allow: undefined, deny: [] }, subscribe, responses: undefined });
-  return { account, user, isSystemAccount: false, permissions };
-}
-
-const authenticator: Authenticator = {
-  ...openAuthenticator,
-  authenticate({ options }, done) {
-    done({ kind: 'accepted', identity: identityOf(options.name) });
-    return undefined;
-  },
-};
-
-interface Node extends TestServer {
-  readonly budget: MemoryBudget;
-}
-
-function startNode(limitBytes: number, limits: Partial<ConnectionLimits> = {}): Node {
-  const budget = new MemoryBudget(limitBytes);
-  return { ...startServer({ memoryBudget: budget, authenticator, limits }), budget };
-}
-
-/** A client whose socket reads a write only when it completes that, so that it notices a buffer that was reused. */
-class Peer {
-  readonly connection: ClientConnection;
-  /** Undefined: the bytes are only counted. */
-  chunks: Buffer[] | undefined;
-  bytes = 0;
-  readonly #stream: Duplex;
-  #isHeld = false;
-  #finishWrite: (() => void) | undefined;
-
-  constructor(
-    { frontEnd }: Node,
-    first: string,
-    { name = 'A', headers = true, echo = true, isEncrypted = false } = {},
-  ) {
-    this.#stream = new Duplex({
-      read: () => undefined,
-      writev: (writes, done) => {
-        this.#finishWrite = () => {
-          this.#finishWrite = undefined;
-          for (const { chunk } of writes as { chunk: Buffer }[]) {
-            this.bytes += chunk.length;
-            this.chunks?.push(Buffer.from(chunk));
-          }
-          done();
-        };
-        if (!this.#isHeld) this.#finishWrite();
-      },
-    });
-    const security = isEncrypted ? { security: { version: '1.3', cipher: '' } as never } : {};
-    this.connection = frontEnd.accept(this.#stream, { host: '127.0.0.1', port: 50_001, ...security });
-    this.send(`CONNECT ${JSON.stringify({ verbose: false, name, headers, echo })}\r\n${first}`);
-  }
-
-  send(text: string): void {
-    if (!this.#stream.destroyed) this.#stream.push(Buffer.from(text, 'latin1'));
-  }
-
-  hold(isHeld: boolean): void {
-    this.#isHeld = isHeld;
-    if (!isHeld) this.#finishWrite?.();
-  }
-
-  /** Lets a held client take one write. */
-  takeWrite(): void {
-    this.#finishWrite?.();
-  }
-}
-
-async function crowd(node: Node, count: number, subject = 'wide', sids = 1): Promise<Peer[]> {
-  const peers = Array.from({ length: count }, (_, at) => new Peer(node, `SUB ${subject} ${(at % sids) + 1}\r\n`));
-  await nextTurn();
-  for (const peer of peers) peer.bytes = 0;
-  return peers;
-}
-
-/** Lets one turn take this long. */
-function pass({ runtime }: Node, ms: number): Promise<void> {
-  runtime.advance(ms);
-  return nextTurn();
-}
-
-function drained(peers: readonly Peer[]): Promise<void> {
-  return until('all output is written', () => peers.every(({ connection }) => connection.pendingBytes === 0));
-}
-
-async function assertAllReleased({ frontEnd, budget, runtime }: Node): Promise<void> {
-  for (const connection of [...frontEnd.connections()]) connection.kick();
-  runtime.advance(2 * LINGER_MS);
-  await until('the release', () => budget.kept.heldBytes === 0);
-  assert.deepEqual([budget.shares.output.heldBytes, budget.shares.output.loanedBytes], [0, 0]);
-}
 
 // ---- the same bytes --------------------------------------------------------------------------------------------------
 
@@ -243,29 +149,29 @@ test('readers that keep up get a long burst, although they wait for their turns 
   await assertAllReleased(node);
 });
 
-test('with a low max_pending, a burst gets no lead on its readers', async () => {
-  const node = startNode(1024 * MIB, { maxPending: 32 * MIB });
+test('with a low max_pending, readers that keep up still share a burst, and get all of it', async () => {
+  const node = startNode(1024 * MIB, { maxPending: 200 * KIB });
   const readers = await crowd(node, 50, 'wide', 2);
   await flood(node, 1000);
-  await nextTurn();
-  assert.ok(readers.every(({ bytes }) => bytes === 1000 * MESSAGE_BYTES));
+  assert.ok(node.budget.shares.output.sharedBacklogBytes > 10 * MIB);
+  await flood(node, 14_000);
+  await drained(readers);
+  assert.ok(readers.every(({ bytes }) => bytes === 15_000 * MESSAGE_BYTES));
   await assertAllReleased(node);
 });
 
-test('while one reader is a quarter of max_pending behind, a burst gets no lead on any', async () => {
-  const node = startNode(8192 * MIB);
-  const readers = await crowd(node, 20);
-  const [slow] = await crowd(node, 1, '*');
-  slow!.hold(true);
-  for (let left = 17; left > 0; left--)
-    node.frontEnd.router.publish('A', { subject: 'other', payload: Buffer.alloc(MIB) });
-  await flood(node, 1000);
-  await nextTurn();
-  assert.ok(readers.every(({ bytes }) => bytes === 1000 * MESSAGE_BYTES));
-  slow!.hold(false);
-  await drained([slow!]);
-  await flood(node, 1000);
-  assert.ok(node.budget.shares.output.loanedBytes > 10 * MIB);
+test('a crowd that pauses far behind is charged only for the pages that it shares, and stays connected', async () => {
+  const node = startNode(1024 * MIB);
+  const readers = await crowd(node, 50);
+  for (const reader of readers) reader.hold(true);
+  for (let second = 0; second < 4; second++) {
+    await flood(node, 5000);
+    await pass(node, 1000);
+  }
+  assert.ok(node.budget.shares.output.heldBytes < 1.2 * 20_000 * MESSAGE_BYTES);
+  for (const reader of readers) reader.hold(false);
+  await drained(readers);
+  assert.ok(readers.every(({ bytes }) => bytes === 20_000 * MESSAGE_BYTES + 'PING\r\n'.length));
   await assertAllReleased(node);
 });
 
@@ -367,26 +273,20 @@ test('a reader that falls behind a publisher of its own node stalls that in time
   await assertAllReleased(node);
 });
 
-test('while the share is used up, a link waits for readers that quickly take their pages, but not for others', async () => {
+test('while the share is used up, a link does not wait for readers, and those that take nothing are soon closed', async () => {
   const node = startNode(256 * MIB);
   const { output } = node.budget.shares;
   const readers = await crowd(node, 50);
   for (const reader of readers) reader.hold(true);
   await flood(node, 3000);
-  const meter = node.frontEnd.router.newTurnMeter();
-  const maySend = (): Promise<boolean> => nextTurn().then(() => meter.maySend());
   output.charge(output.fullBytes);
-  await maySend();
-  node.runtime.advance(SHORT_WRITE_DEADLINE_MS);
-  assert.equal(await maySend(), true);
-  // Each takes a lump, as a full socket does, and then nothing for a while.
+  const meter = node.frontEnd.router.newTurnMeter();
   for (const reader of readers) reader.takeWrite();
-  assert.equal(await maySend(), false);
-  node.runtime.advance(200);
-  assert.equal(await maySend(), false);
-  node.runtime.advance(500);
-  assert.equal(await maySend(), true);
-  node.runtime.advance(2 * SHORT_WRITE_DEADLINE_MS);
+  await pass(node, 1);
+  assert.equal(meter.maySend(), true);
+  await pass(node, 0.9 * SHORT_WRITE_DEADLINE_MS);
+  assert.ok(readers.every(({ connection }) => !connection.closed));
+  await pass(node, SHORT_WRITE_DEADLINE_MS);
   assert.ok(readers.every(({ connection }) => connection.closed));
   output.release(output.fullBytes);
   await assertAllReleased(node);
@@ -436,7 +336,7 @@ for (const size of [20, 200]) {
   });
 }
 
-test('one reader that is beyond its loan takes no more memory than its backlog', async () => {
+test('one reader that is far behind the others takes no more memory than its backlog', async () => {
   const node = startNode(256 * MIB);
   const [slow, ...others] = await crowd(node, 6);
   slow!.hold(true);
@@ -465,19 +365,16 @@ async function crowdBehindBurst(node: Node): Promise<Peer[]> {
 const publication = (subject: string): string => `PUB ${subject} 1024\r\n${PAYLOAD.toString()}\r\n`;
 const ALTERNATING = (publication('other') + publication('wide')).repeat(1500);
 
-test('a client whose broadcasts follow a burst waits for its readers, whereas light publishers continue', async () => {
+test('a client whose broadcasts follow a burst waits for its readers, whereas other publishers continue', async () => {
   const node = startNode(256 * MIB);
   const readers = await crowdBehindBurst(node);
   const [neighbours, neighbour] = [await crowd(node, 5, 'near'), new Peer(node, '')];
-  const [publisher, ticker] = [new Peer(node, ''), new Peer(node, '')];
+  const publisher = new Peer(node, '');
   await nextTurn();
-  ticker.chunks = [];
   publisher.send(ALTERNATING);
   for (let step = 0; step < 100; step++) {
     if (step % 20 === 0) for (const reader of readers) reader.takeWrite();
     if (step === 20) neighbour.send(publication('near').repeat(100));
-    if (step % 20 === 10) ticker.send(`${publication('wide')}PING\r\n`);
-    if (step % 20 === 14) assert.match(Buffer.concat(ticker.chunks.splice(0)).toString(), /PONG/);
     if (step === 30) assert.ok(neighbours.every(({ bytes }) => bytes > 100 * KIB));
     await pass(node, 5);
     assert.ok(!node.budget.shares.output.isUsedUp);
@@ -488,7 +385,7 @@ test('a client whose broadcasts follow a burst waits for its readers, whereas li
   await assertAllReleased(node);
 });
 
-test('many light publishers wait too, before they overdraw the share together', async () => {
+test('many light publishers wait before they overdraw the share together', async () => {
   const node = startNode(256 * MIB);
   const readers = await crowdBehindBurst(node);
   const publishers = Array.from({ length: 200 }, () => new Peer(node, ''));
@@ -503,40 +400,20 @@ test('many light publishers wait too, before they overdraw the share together', 
   await assertAllReleased(node);
 });
 
-test('a client does not wait for a crowd that has stopped reading', async () => {
-  const node = startNode(256 * MIB);
+test('a client waits no longer than the write deadline for a crowd that has stopped reading', async () => {
+  const node = startNode(256 * MIB, { writeDeadlineMs: 4000 });
   const readers = await crowdBehindBurst(node);
   const publisher = new Peer(node, '');
   await nextTurn();
   publisher.chunks = [];
   publisher.send(`${ALTERNATING}PING\r\n`);
-  for (let ms = 0; ms < 3 * SHORT_WRITE_DEADLINE_MS; ms += 5) await pass(node, 5);
+  for (let ms = 0; ms < 5500; ms += 25) await pass(node, 25);
   assert.ok(readers.every(({ connection }) => connection.closed));
   assert.match(Buffer.concat(publisher.chunks).toString(), /PONG/);
   await assertAllReleased(node);
 });
 
-test('while the share is used up, readers of pages get longer for a write than other clients', async () => {
-  const node = startNode(256 * MIB);
-  const { output } = node.budget.shares;
-  const readers = await crowd(node, 100);
-  const [other] = await crowd(node, 1, 'other');
-  for (const peer of [...readers, other!]) peer.hold(true);
-  await flood(node, 5000);
-  await flood(node, 1, 'other');
-  output.charge(output.fullBytes);
-  for (let step = 0; step < 4; step++) {
-    for (const reader of readers.slice(0, 20)) reader.takeWrite();
-    await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
-  }
-  assert.ok(other!.connection.closed && readers.every(({ connection }) => !connection.closed));
-  await pass(node, 2 * SHORT_WRITE_DEADLINE_MS);
-  assert.ok(readers.every(({ connection }) => connection.closed));
-  output.release(output.fullBytes);
-  await assertAllReleased(node);
-});
-
-test('a crowd that has stopped reading its pages gets no longer for a write, even if one reader continues', async () => {
+test('while the share is used up, a crowd that has stopped reading is closed, but not the one reader that continues', async () => {
   const node = startNode(256 * MIB);
   const { output } = node.budget.shares;
   const readers = await crowd(node, 300);
@@ -548,6 +425,7 @@ test('a crowd that has stopped reading its pages gets no longer for a write, eve
     await pass(node, 0.4 * SHORT_WRITE_DEADLINE_MS);
   }
   assert.ok(readers.slice(1).every(({ connection }) => connection.closed));
+  assert.ok(!readers[0]!.connection.closed);
   output.release(output.fullBytes);
   await assertAllReleased(node);
 });

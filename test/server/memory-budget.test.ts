@@ -76,7 +76,7 @@ test('a client that falls silent within a large message is closed only when anot
   await assertAllReleased(server);
 });
 
-test('of many subscribers that read nothing, the slowest are closed, and one that reads gets everything', async () => {
+test('many subscribers that read nothing stay within the share until they are closed, and one that reads gets everything', async () => {
   const server = smallServer();
   // A subscription with a limit gets copies of its own. On shared pages, all this would fit.
   const deaf = await Promise.all(Array.from({ length: 20 }, () => deafSubscriber(server, 'news', 'UNSUB 1 999\r\n')));
@@ -86,11 +86,11 @@ test('of many subscribers that read nothing, the slowest are closed, and one tha
   let mostBytes = 0;
   sender.send(publish('news', 8 * KIB).repeat(100));
   for (let step = 0; step < 120; step++) {
-    await pass(server, 5);
+    await pass(server, 100, 50);
     mostBytes = Math.max(mostBytes, output.heldBytes);
   }
-  assert.ok(mostBytes <= 1.5 * output.fullBytes, `${mostBytes} bytes were held`);
-  assert.ok(deaf.some(({ closeReason }) => closeReason === 'Slow Consumer (Pending Bytes)'));
+  assert.ok(mostBytes <= output.fullBytes, `${mostBytes} bytes were held`);
+  assert.ok(deaf.every(({ closeReason }) => closeReason?.startsWith('Slow Consumer')));
   assert.equal(reader.received.split('MSG news').length - 1, 100);
   await assertAllReleased(server);
 });

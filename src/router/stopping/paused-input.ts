@@ -1,6 +1,6 @@
 /**
- * Lets a node that stops work off the input that congested links have held back. A connection that is being closed can't be
- * paused any more, so little of that input would get through afterwards.
+ * Lets a node that stops work off the input that congested links or slow readers have held back. A connection that is
+ * being closed can't be paused any more, so little of that input would get through afterwards.
  */
 import { waitUntil } from '../../base/concurrency/wait-until.ts';
 import type { Runtime } from '../../base/runtime.ts';
@@ -10,8 +10,17 @@ import { PAUSED_INPUT_POLL_MS, PAUSED_INPUT_QUIET_MS } from '../time-limits.ts';
 /** The sockets don't tell how much is left. A sender with a backlog fills at least a read between two polls. */
 const BACKLOG_BYTES_PER_POLL = 64 * 1024;
 
+export interface InputHolder {
+  readonly holdsInputBack: boolean;
+}
+
 /** Resolves once the publishers have caught up, or wait only for silent nodes, and at the latest at `untilMs`. */
-export async function pausedInputSent(runtime: Runtime, peers: readonly RoutePeer[], untilMs: number): Promise<void> {
+export async function pausedInputSent(
+  runtime: Runtime,
+  peers: readonly RoutePeer[],
+  readers: InputHolder,
+  untilMs: number,
+): Promise<void> {
   /** The links that have held input back, with the bytes that each had taken at the last poll. */
   const watched = new Map<RoutePeer, number>();
   const hasBacklog = (peer: RoutePeer): boolean => {
@@ -21,8 +30,8 @@ export async function pausedInputSent(runtime: Runtime, peers: readonly RoutePee
     watched.set(peer, statistics.outBytes);
     return peer.isResponsive && (congestion.hasPaused || takenBytes >= BACKLOG_BYTES_PER_POLL);
   };
-  const seesProgress = (): boolean => peers.filter(hasBacklog).length > 0;
-  if (!peers.some(({ congestion }) => congestion.holdsInputBack)) return;
+  const seesProgress = (): boolean => peers.filter(hasBacklog).length > 0 || readers.holdsInputBack;
+  if (!readers.holdsInputBack && !peers.some(({ congestion }) => congestion.holdsInputBack)) return;
   seesProgress();
   const patience = { seesProgress, ms: PAUSED_INPUT_QUIET_MS };
   await waitUntil(runtime, () => false, { pollMs: PAUSED_INPUT_POLL_MS, untilMs, patience });

@@ -27,6 +27,8 @@ export interface ClientOptions {
   /** Default: `app`. */
   readonly user?: string;
   readonly overWebSocket?: boolean;
+  /** Replaces `PING_MS`. */
+  readonly pingMs?: number;
 }
 
 export interface PublishOptions {
@@ -147,6 +149,10 @@ export class Client {
     this.#socket!.pause();
   }
 
+  resumeReading(): void {
+    this.#socket!.resume();
+  }
+
   /** Ends the connection, and makes no other. */
   close(): void {
     this.isConnected = false;
@@ -225,7 +231,7 @@ export class Client {
   }
 
   #pingLater(): void {
-    this.#timer = this.#world.clients.after(PING_MS, () => {
+    this.#timer = this.#world.clients.after(this.#options.pingMs ?? PING_MS, () => {
       if (++this.#silentIntervals > 2 || !this.isConnected) {
         this.#reconnect();
         return;
