@@ -151,6 +151,25 @@ test('+WPI restarts the ack wait', async () => {
   assert.deepEqual(attempts(await group.run(5)), ['1#2']);
 });
 
+test('+WPI after a nak leaves its delay as it is, and counts again for the next attempt', async () => {
+  for (const ackWaitMs of [100, 1000]) {
+    const group = await groupWith({ ackWaitMs }, 1);
+    group.pull();
+    const [first] = await group.run(10);
+    group.ack(first!.reply, '-NAK 300ms');
+    group.ack(first!.reply, '+WPI');
+    group.pull();
+    assert.deepEqual(attempts(await group.run(298)), []);
+    const again = await group.run(5);
+    assert.deepEqual(attempts(again), ['1#2']);
+    await group.run(ackWaitMs / 2);
+    group.ack(again.at(-1)!.reply, '+WPI');
+    group.pull();
+    assert.deepEqual(attempts(await group.run(ackWaitMs - 1)), []);
+    assert.deepEqual(attempts(await group.run(5)), ['1#3']);
+  }
+});
+
 test('+TERM ends redelivery, publishes an advisory with the reason, and is answered when committed', async () => {
   const group = await groupWith({ ackWaitMs: 100 }, 1);
   group.pull();

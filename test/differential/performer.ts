@@ -22,6 +22,8 @@ export class Performer {
   readonly #consumerSettings = new Map<string, Json>();
   /** Reply subjects of the messages that each consumer has delivered since it was created or reset. */
   readonly #deliveries = new Map<string, string[]>();
+  /** Consumer and sequence of each message that got a nak with a delay. */
+  readonly #delayed = new Set<string>();
   #copy: StepOf<'copy'> | undefined;
 
   constructor(session: Session) {
@@ -223,8 +225,11 @@ export class Performer {
       if (consumer.config.ack_policy === 'all') await this.#awaitRecord();
       return this.#received(name, replies);
     }
-    const confirmation = (await this.session.request(subject, ACK_BODIES[as])).map(statusOf);
     const { seq: acked, attempts } = tokensOf(subject);
+    // Only the reference server lets an in-progress ack replace the delay of a nak.
+    if (as === 'later') this.#delayed.add(`${name} ${acked}`);
+    if (as === 'progress' && this.#delayed.has(`${name} ${acked}`)) return SKIPPED;
+    const confirmation = (await this.session.request(subject, ACK_BODIES[as])).map(statusOf);
     return {
       acked,
       attempts,
