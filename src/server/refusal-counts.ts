@@ -70,11 +70,13 @@ export class RefusalCounts {
     if (refusal !== undefined) this.logins[refusal]++;
   }
 
-  /** Call this with every answer to a publish that is not a plain acknowledgement. */
-  publishAnswered(reply: string): void {
-    if (!reply.startsWith(ERROR_REPLY)) return;
+  /** Call this with every answer to a publish that is not a plain acknowledgement. Undefined: no refusal. */
+  publishAnswered(reply: string): PublishRefusal | undefined {
+    if (!reply.startsWith(ERROR_REPLY)) return undefined;
     const code = Number.parseInt(reply.slice(reply.indexOf(ERROR_CODE) + ERROR_CODE.length), 10);
-    this.publishes[REFUSED_BY_STREAM[code] ?? 'other']++;
+    const reason = REFUSED_BY_STREAM[code] ?? 'other';
+    this.publishes[reason]++;
+    return reason;
   }
 }
 

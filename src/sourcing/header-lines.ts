@@ -1,5 +1,5 @@
 /** Rewrites a message's headers when a mirror or source copies it from another stream. */
-import { hasHeaders, withHeader, withoutHeaders } from '../base/headers/header-block.ts';
+import { hasHeaders, isConsumed, withHeader, withoutHeaders } from '../base/headers/header-block.ts';
 import type { HeaderCursor } from '../base/headers/header-cursor.ts';
 
 const NO_HEADERS = Buffer.alloc(0);
@@ -14,13 +14,6 @@ export function mirroredHeaders(buffer: Buffer, start: number, end: number): Buf
 /** Returns the header block as a source stores it. `line`: the header that names the message's origin. */
 export function sourcedHeaders(buffer: Buffer, start: number, end: number, line: string): Buffer {
   return withHeader(withoutHeaders(buffer.subarray(start, end), isConsumedOrSource), line, 'latin1');
-}
-
-/** Whether the header concerned only the original publish. With its hop, a linked server would continue a trace. */
-function isConsumed(header: HeaderCursor): boolean {
-  return (
-    header.nameStartsWith('Nats-Expected-') || header.nameStartsWith('Nats-Batch-') || header.isNamed('Nats-Trace-Hop')
-  );
 }
 
 function isConsumedOrSource(header: HeaderCursor): boolean {

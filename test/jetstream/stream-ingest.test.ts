@@ -74,7 +74,7 @@ class Bench {
       quota: new SenderQuota(new MemoryBudget().shares.publishes),
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),
       port,
-      acks: new PublishAckWriter(router, { account: 'A', stream: 'S', domain: '', refusals }),
+      acks: new PublishAckWriter(router, { account: 'A', stream: 'S', domain: '', report: () => undefined }),
       dropped: (reason, messages) => (refusals.publishes[reason] += messages),
       noAck: false,
     });

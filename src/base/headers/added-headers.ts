@@ -14,17 +14,20 @@ const SOURCE = 'Nats-Stream-Source';
 /** Headers that this server adds to messages. The original message may already contain some of them. */
 export class AddedHeaders {
   readonly #names: readonly string[];
+  readonly #isDropped: ((header: HeaderCursor) => boolean) | undefined;
   readonly #cursor = new HeaderCursor();
 
-  constructor(names: readonly string[]) {
+  /** `isDropped` selects further headers to remove, which are not added again. */
+  constructor(names: readonly string[], isDropped?: (header: HeaderCursor) => boolean) {
     this.#names = names;
+    this.#isDropped = isDropped;
   }
 
   /** True if the block in buffer[start, end) must be changed before the server's headers can be added to it. */
   mustChange(buffer: Buffer, start: number, end: number): boolean {
     const header = this.#cursor.open(buffer, start, end);
     while (header.next()) {
-      if (!this.#isAdded(header) && !(header.isNamed(SOURCE) && hasFormFeed(buffer, header))) continue;
+      if (!this.#isRemoved(header) && !(header.isNamed(SOURCE) && hasFormFeed(buffer, header))) continue;
       header.close();
       return true;
     }
@@ -33,12 +36,12 @@ export class AddedHeaders {
 
   /** Returns the block without the headers that will be added, and with a source header that clients can read. */
   changed(buffer: Buffer, start: number, end: number): Buffer {
-    return withReadableSource(withoutHeaders(buffer.subarray(start, end), (header) => this.#isAdded(header)));
+    return withReadableSource(withoutHeaders(buffer.subarray(start, end), (header) => this.#isRemoved(header)));
   }
 
-  #isAdded(header: HeaderCursor): boolean {
+  #isRemoved(header: HeaderCursor): boolean {
     for (const name of this.#names) if (header.isNamed(name)) return true;
-    return false;
+    return this.#isDropped?.(header) === true;
   }
 }
 

@@ -76,3 +76,13 @@ function wellFormed(block: Buffer): Buffer {
     lines.push(block.subarray(at.start, at.valueEnd), LINE_END);
   return Buffer.concat([...lines, LINE_END]);
 }
+
+/**
+ * Whether the header concerned only the original publish, so that a copy of the message must not have it. Another stream
+ * would refuse the copy for its expectations or its batch, and a linked server would continue a trace from its hop.
+ */
+export function isConsumed(header: HeaderCursor): boolean {
+  return (
+    header.nameStartsWith('Nats-Expected-') || header.nameStartsWith('Nats-Batch-') || header.isNamed('Nats-Trace-Hop')
+  );
+}

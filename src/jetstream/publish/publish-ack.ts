@@ -4,8 +4,8 @@
  */
 import { writeDecimal } from '../../base/bytes/byte-writing.ts';
 import type { SubmissionOutcome } from '../../stream/index.ts';
-import type { RefusalCounts } from '../../server/index.ts';
 import type { Router } from '../../router/index.ts';
+import type { ReportAnswer } from './dropped-publishes.ts';
 import type { OpenSubmission } from './open-submission.ts';
 
 const MAX_SEQ_DIGITS = 16;
@@ -17,7 +17,7 @@ export class PublishAckWriter {
   /** `{"stream":"S","seq":`, with room for the digits and the closing brace. */
   readonly #payload: Buffer;
   readonly #prefixBytes: number;
-  readonly #refusals: RefusalCounts;
+  readonly #report: ReportAnswer;
 
   constructor(
     router: Router,
@@ -25,11 +25,11 @@ export class PublishAckWriter {
       readonly account: string;
       readonly stream: string;
       readonly domain: string;
-      readonly refusals: RefusalCounts;
+      readonly report: ReportAnswer;
     },
   ) {
     this.#router = router;
-    this.#refusals = options.refusals;
+    this.#report = options.report;
     this.#account = options.account;
     const domain = options.domain === '' ? '' : `"domain":${JSON.stringify(options.domain)},`;
     const prefix = Buffer.from(`{"stream":${JSON.stringify(options.stream)},${domain}"seq":`);
@@ -48,7 +48,7 @@ export class PublishAckWriter {
       if (exceptions[nextException]?.ordinal === ordinal) {
         for (let each = exceptions[nextException]; each?.ordinal === ordinal; each = exceptions[++nextException]) {
           if (each.stored) seq++;
-          else if (each.reply !== undefined) this.#refusals.publishAnswered(each.reply);
+          else if (each.reply !== undefined) this.#report(each.reply, end > start);
           if (end > start && each.reply !== undefined) this.#writeReply(submission, start, end, each.reply);
         }
         continue;

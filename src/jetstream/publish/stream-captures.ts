@@ -34,7 +34,6 @@ export class StreamCaptures {
   readonly #route: LeaderRoute;
   readonly #exchange: SubmissionExchange;
   readonly #domain: string;
-  readonly #refusals: RefusalCounts;
   readonly #dropped: DroppedPublishes;
   readonly #hasJetStream: (account: string) => boolean;
   readonly #captures = new Map<GroupId, Capture>();
@@ -66,7 +65,6 @@ export class StreamCaptures {
     this.#route = options.route;
     this.#exchange = options.exchange;
     this.#domain = options.domain;
-    this.#refusals = options.refusals;
     this.#dropped = new DroppedPublishes(options);
   }
 
@@ -124,7 +122,7 @@ export class StreamCaptures {
 
   #add(assignment: StreamAssignment, config: StreamConfig): void {
     const { account, name, group } = assignment;
-    const refusals = this.#refusals;
+    const report = this.#dropped.answerReporterFor({ account, stream: name });
     const ingest = new StreamIngest({
       stream: byteString(name),
       group,
@@ -132,7 +130,7 @@ export class StreamCaptures {
       router: this.#router,
       route: this.#route,
       port: this.#exchange.portFor(group),
-      acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, refusals }),
+      acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, report }),
       dropped: this.#dropped.reporterFor({ account, stream: name }),
       pool: this.#pool,
       quota: this.#quota,

@@ -4,7 +4,7 @@ import { Outbox } from '../../../src/cluster/outbox.ts';
 import { FRAME } from '../../../src/cluster/links.ts';
 import { TRAFFIC } from '../../../src/cluster/index.ts';
 import type { Client } from '../clients/client.ts';
-import { settledMembers, streamInfo } from '../clients/jetstream.ts';
+import { settledMembers, storedPayloads, streamInfo } from '../clients/jetstream.ts';
 import { faulty, sound, withFaulty } from '../faulty.ts';
 import { createStream, scenario } from '../scenario.ts';
 import type { ServerNode } from '../server-node.ts';
@@ -32,6 +32,41 @@ scenario('publishes that are lost with their leader are counted and logged', { n
   assert.match((await client.node.scrape())!, /refused_publishes_total\{reason="leader_lost"\} 7\n/);
   assert.equal((await stage.eventually('S answers', () => streamInfo(client, 'S'))).state.messages, 1);
 });
+
+scenario(
+  'a stream stores republished copies of conditional writes, and logs a refusal',
+  { nodes: 3 },
+  async (stage) => {
+    const client = stage.operator.admin;
+    const logged: unknown[] = [];
+    for (const node of stage.world.nodes) {
+      node.onLog = (event, { stream, reason, error }) => {
+        if (event === 'publish.dropped') logged.push([stream, reason, error]);
+      };
+    }
+    await createStream(stage, 'TRAIL');
+    const republish = { src: 'S', dest: 'TRAIL' };
+    await createStream(stage, 'S', { republish, allow_atomic: true, allow_rollup_hdrs: true, first_seq: 10 });
+    const writes = {
+      stream: { 'Nats-Expected-Stream': 'S', 'Nats-Msg-Id': 'one' },
+      id: { 'Nats-Expected-Last-Msg-Id': 'one' },
+      sequence: { 'Nats-Expected-Last-Sequence': '11' },
+      subject: { 'Nats-Expected-Last-Subject-Sequence': '12' },
+      batch: { 'Nats-Batch-Id': 'b', 'Nats-Batch-Sequence': '1', 'Nats-Batch-Commit': '1' },
+    };
+    for (const [payload, headers] of Object.entries(writes))
+      assert.doesNotMatch((await client.request('S', payload, { headers }))!.payload, /error/);
+    await stage.eventually('all are copied', async () => (await streamInfo(client, 'TRAIL'))?.state.messages === 5);
+    assert.deepEqual(await storedPayloads(client, 'TRAIL'), Object.keys(writes));
+
+    // A publisher that gets the error causes no line.
+    assert.match((await client.request('TRAIL', '', { headers: { 'Nats-Rollup': 'sub' } }))!.payload, /error/);
+    await client.request('S', 'rollup', { headers: { 'Nats-Rollup': 'sub' } });
+    await stage.eventually('the refused copy is logged', () => logged.length > 0);
+    await stage.world.sleep(1000);
+    assert.deepEqual(logged, [['TRAIL', 'other', 'rollup not permitted']]);
+  },
+);
 
 scenario('a forwarded publish is answered although the way back is full', { nodes: 3 }, async (stage) => {
   const { client } = await setUp(stage);
