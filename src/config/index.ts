@@ -43,7 +43,7 @@ export { parseAddress, invalidRoute, parseRoute } from './tables/readers.ts';
 export { planReload, withRunningPorts } from './reload.ts';
 export { assembleSharing } from './sharing/import-rules.ts';
 export type { ExportDraft, ImportDraft } from './sharing/sharing.ts';
-export { storageBudget, type StorageBudget } from './storage-budget.ts';
+export { memoryStoreWarning, storageBudget, type StorageBudget } from './storage-budget.ts';
 export { CIPHER_SUITES, CURVE_NAMES } from './tls/tls-names.ts';
 export type { DialingTlsOptions, TlsKeyPair, TlsOptions } from './tls/tls-options.ts';
 export type { RouteAddress } from './tables/readers.ts';

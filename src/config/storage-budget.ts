@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { MemoryBudget } from '../base/memory/memory-budget.ts';
 import { freeBytesSync } from '../base/platform/free-space.ts';
 import { memoryLimitBytes } from '../base/platform/memory-limit.ts';
 import type { JetStreamOptions } from './server-options.ts';
@@ -28,6 +29,20 @@ export function storageBudget(options: JetStreamOptions): StorageBudget {
     maxMemoryBytes: options.maxMemoryBytes ?? Math.floor(usableMemoryBytes() * SHARE),
     maxFileBytes: options.maxFileBytes ?? Math.floor(usableFileBytes(options.storeDir) * SHARE),
   };
+}
+
+/** Returns a warning if memory streams would be refused before they reach the configured limit. */
+export function memoryStoreWarning(
+  options: JetStreamOptions | undefined,
+  limitBytes = memoryLimitBytes(),
+): string | undefined {
+  const [wanted, room] = [options?.maxMemoryBytes ?? 0, new MemoryBudget(limitBytes).kept.streamLimitBytes];
+  if (wanted <= room) return undefined;
+  const mib = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
+  return (
+    `max_memory_store is ${mib(wanted)}, but the memory limit of ${mib(limitBytes)} leaves memory streams at most ` +
+    `${mib(room)}. Beyond that the server refuses messages, even with "discard: old". Lower it, or raise the limit`
+  );
 }
 
 /**

@@ -4,6 +4,7 @@ import { logSentence } from '../base/logger.ts';
 import { memoryLimitWarning } from '../base/platform/memory-limit.ts';
 import { keepStorePrivate } from '../base/platform/private-files.ts';
 import { SystemRuntime } from '../base/runtime.ts';
+import { memoryStoreWarning } from '../config/index.ts';
 import { systemMachine } from './assembly/machine.ts';
 import { writePidFile, type ServerCommand } from './cli/index.ts';
 import { createLogger } from '../logging/index.ts';
@@ -22,7 +23,7 @@ export async function run(
   const runtime = new SystemRuntime();
   logCaughtBugs(runtime, log.logger);
   tuneV8(runtime);
-  for (const warning of [...warnings, memoryLimitWarning()]) {
+  for (const warning of [...warnings, memoryLimitWarning(), memoryStoreWarning(options.jetStream)]) {
     if (warning !== undefined) log.logger.warn(logSentence(warning), 'config.warning');
   }
   const exit = (code: number): never => {

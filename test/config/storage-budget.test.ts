@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fragmentSize, volumeSpace } from '../../src/base/platform/free-space.ts';
 import { memoryLimitBytes, memoryLimitWarning } from '../../src/base/platform/memory-limit.ts';
-import { storageBudget, usableMemoryBytes } from '../../src/config/storage-budget.ts';
+import { memoryStoreWarning, storageBudget, usableMemoryBytes } from '../../src/config/storage-budget.ts';
 import { temporaryDirectory } from '../harness/temporary-directory.ts';
 import { load } from './fixture.ts';
 
@@ -85,4 +85,12 @@ test('a memory limit that is not a number of bytes, or is too low, gives a warni
   for (const written of ['', '0', String(256 * MIB)]) assert.equal(memoryLimitWarning(written), undefined);
   assert.match(memoryLimitWarning('512Mi')!, /^MILLRACE_MEMORY_LIMIT: "512Mi" .* ignored/);
   assert.match(memoryLimitWarning('512')!, /^MILLRACE_MEMORY_LIMIT: 512 bytes are too few/);
+});
+
+test('a memory store that the memory limit can not hold causes a warning', () => {
+  const warning = (line: string, limitBytes: number): string | undefined =>
+    memoryStoreWarning(load(`jetstream { store_dir: "/data", ${line} }`).options.jetStream, limitBytes);
+  assert.match(warning('max_memory_store: 1Gi', GIB)!, /is 1024 MiB, .* limit of 1024 MiB .* at most 752 MiB/);
+  assert.equal(warning('max_memory_store: 752Mi', GIB), undefined);
+  assert.equal(warning('', 256 * MIB), undefined);
 });
