@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Readiness } from '../../src/monitoring/index.ts';
+import { load } from '../config/fixture.ts';
+import { TestOperator } from '../harness/operator.ts';
 import { readiness, sources, withMonitoring } from './fixture.ts';
 
 async function probe(more: Partial<Readiness>, query = ''): Promise<[status: number, body: unknown]> {
@@ -140,4 +142,36 @@ test('an error that a restart would repeat is only a warning for readiness and f
     });
   }
   assert.equal((await probe(BEHIND, '?probe=1'))[0], 503);
+});
+
+test('a leaf remote without a link fails only the probes that ask, and its password is not shown', async () => {
+  const { remotes } = load('leafnodes { remotes: [{ url: "leaf://u:secret@hub" }] }').options.leafNodes!;
+  const failed = unavailable('leafnode remote for account "$G" at hub:7422 is not connected');
+  for (const query of ['?leaf-remotes-connected=true', '?leaf-remotes-connected=1&js-server-only=1']) {
+    assert.deepEqual(await probe({ unlinkedRemotes: remotes, jetStream: 'off' }, query), failed);
+    assert.equal((await probe({ unlinkedRemotes: [] }, query))[0], 200);
+  }
+  assert.equal((await probe({ unlinkedRemotes: remotes }))[0], 200);
+});
+
+test('operators-valid fails once every operator has expired', async () => {
+  const { options } = load(await new TestOperator().config({}));
+  const statusWith = async (expiries: Readonly<Record<string, number>>, query: string): Promise<number> => {
+    const operator = {
+      ...options.security.operator!,
+      trustedKeys: ['A', 'B'],
+      expiries: new Map(Object.entries(expiries)),
+    };
+    const changed = { ...options, security: { ...options.security, operator } };
+    let status = 0;
+    await withMonitoring(sources({ options: () => changed, nowUs: () => 100e6 }), async (get) => {
+      ({ status } = await get(`/healthz${query}`));
+    });
+    return status;
+  };
+  assert.equal(await statusWith({ A: 50, B: 100 }, '?operators-valid=true'), 503);
+  assert.equal(await statusWith({ A: 50, B: 101 }, '?operators-valid=true'), 200);
+  assert.equal(await statusWith({ A: 50 }, '?operators-valid=true'), 200);
+  assert.equal(await statusWith({ A: 50, B: 100 }, ''), 200);
+  assert.equal((await probe({}, '?operators-valid=true'))[0], 200);
 });

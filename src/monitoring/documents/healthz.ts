@@ -88,11 +88,15 @@ function findErrors(sources: MonitoringSources, query: Query): readonly HealthEr
   const readiness = sources.readiness();
   const unreachable = checkListeners(readiness);
   if (unreachable !== undefined) return [unreachable];
-  if (serverOnly) return [];
+  const asked = [
+    ...(query.boolean('leaf-remotes-connected') ? checkRemotes(readiness) : []),
+    ...(query.boolean('operators-valid') ? checkOperators(sources) : []),
+  ];
+  if (asked.length > 0 || serverOnly) return asked;
   if (readiness.jetStream === 'off') {
     // Without a meta group, nothing else shows that its clients are cut off from those of the other nodes.
     const { loneUpgrade: error } = readiness;
-    return error === undefined || enabledOnly ? [] : [{ type: 'CONNECTION', code: 503, error }];
+    return error === undefined || enabledOnly ? [] : [connectionError(error)];
   }
   if (readiness.jetStream === 'down') return [jetStreamError('JetStream not enabled')];
   if (enabledOnly) return [];
@@ -132,6 +136,26 @@ function checkListeners({ missingListeners }: Readiness): HealthError | undefine
   if (missingListeners.length === 0) return undefined;
   const error = `failed to be ready for connections after 1ms: ${missingListeners.join(', ')}`;
   return { type: 'CONNECTION', code: 500, error };
+}
+
+/** Names no URL, because that may hold a password. */
+function checkRemotes({ unlinkedRemotes = [] }: Readiness): HealthError[] {
+  return unlinkedRemotes.map(({ account, urls }) => {
+    const hubs = urls.map(({ host, port }) => `${host}:${port}`).join(', ');
+    return connectionError(`leafnode remote for account ${quotedExcerpt(account)} at ${hubs} is not connected`);
+  });
+}
+
+/** One operator that is still valid is enough. */
+function checkOperators(sources: MonitoringSources): HealthError[] {
+  const { operator } = sources.options().security;
+  const endMs = 1000 * Math.max(...(operator?.trustedKeys.map((key) => operator.expiries.get(key) ?? Infinity) ?? []));
+  if (operator === undefined || sources.nowUs() / 1000 < endMs) return [];
+  return [connectionError('the JWT of every trusted operator has expired')];
+}
+
+function connectionError(error: string): HealthError {
+  return { type: 'CONNECTION', code: 503, error };
 }
 
 function checkScope({ account, stream, consumer }: Scope): HealthError | undefined {
