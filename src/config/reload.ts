@@ -162,6 +162,11 @@ const ORDERED: readonly ReloadRule[] = [
     'leafnodes write_deadline',
     ({ leafNodes }) => leafNodes?.writeDeadlineMs && goDurationText(leafNodes.writeDeadlineMs),
   ),
+  live(
+    'leafnodes ping_interval',
+    ({ leafNodes }) => leafNodes?.pingIntervalMs && goDurationText(leafNodes.pingIntervalMs),
+  ),
+  live('leafnodes ping_max', ({ leafNodes }) => leafNodes?.pingMax),
   live('leafnodes tls', (options) => describeTls(options.leafNodes?.listener?.tls)),
   secret('leafnodes authorization', ({ leafNodes }) => {
     const { security, timeoutMs } = leafNodes?.listener?.login ?? {};

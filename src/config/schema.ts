@@ -185,6 +185,7 @@ export const topLevel = section<OptionsDraft>([
 
   // Refused, because ignoring them would affect security, or would silently drop a listener or a feature.
   ['ocsp ocsp_cache', unsupported()],
+  ['allowed_algorithms', unsupported('remove it, since only Ed25519 keys are accepted')],
   ...operatorRows,
   ['auth_callout proxies proxy_protocol', unsupported()], // `auth_callout` belongs in `authorization`.
   /** See [`leafnodes`](#leafnodes). */

@@ -51,6 +51,8 @@ export interface ParserSettings {
 
 export interface ParserOptions {
   readonly maxControlLine: number;
+  /** Undefined: `maxControlLine` also applies to CONNECT. */
+  readonly maxConnectLine?: number | undefined;
   readonly settings: ParserSettings;
   /** Undefined: there is always room. */
   readonly memory?: InputMemory;
@@ -62,12 +64,14 @@ const LOWER_CASE = 0x20;
 export class ClientParser extends ProtocolParser {
   #settings: ParserSettings;
   readonly #maxControlLine: number;
+  readonly #maxConnectLine: number;
   #handler: OperationHandler;
 
   constructor(handler: OperationHandler, options: ParserOptions) {
     super(options.memory);
     this.#handler = handler;
     this.#maxControlLine = options.maxControlLine;
+    this.#maxConnectLine = options.maxConnectLine ?? options.maxControlLine;
     this.#settings = options.settings;
   }
 
@@ -88,7 +92,7 @@ export class ClientParser extends ProtocolParser {
     if (verb === undefined) return this.#fail('unknownOperation');
     const start = argumentsStart(buffer, at, lineFeed, verb);
     const lineEnd = buffer[lineFeed - 1] === CR ? lineFeed - 1 : lineFeed;
-    if (this.#lineTooLong(at, start, lineEnd)) return this.#fail('controlLineTooLong');
+    if (this.#lineTooLong(verb, at, start, lineEnd)) return this.#fail('controlLineTooLong');
     if (verb !== 'PUB' && verb !== 'HPUB') return this.#control(verb, buffer, start, lineEnd) ? lineFeed + 1 : FAILED;
     lineArguments.split(buffer, start, lineFeed);
     return this.#readPublish(buffer, at, verb === 'HPUB');
@@ -100,7 +104,7 @@ export class ClientParser extends ProtocolParser {
     const verb = readVerb(buffer, at, end);
     const start = verb === undefined ? at : argumentsStart(buffer, at, end, verb);
     const lineEnd = buffer[end - 1] === CR ? end - 1 : end;
-    return this.#lineTooLong(at, start, lineEnd) ? this.#fail('controlLineTooLong') : INCOMPLETE;
+    return this.#lineTooLong(verb, at, start, lineEnd) ? this.#fail('controlLineTooLong') : INCOMPLETE;
   }
 
   protected override deliver(message: Message, sameSubject: boolean): void {
@@ -126,8 +130,9 @@ export class ClientParser extends ProtocolParser {
   }
 
   /** Whether the arguments exceed the limit. Blanks before them do not count, but are limited as well. */
-  #lineTooLong(at: number, start: number, lineEnd: number): boolean {
-    return lineEnd - start > this.#maxControlLine || start - at > this.#maxControlLine;
+  #lineTooLong(verb: Verb | undefined, at: number, start: number, lineEnd: number): boolean {
+    const maxBytes = verb === 'CONNECT' ? this.#maxConnectLine : this.#maxControlLine;
+    return lineEnd - start > maxBytes || start - at > this.#maxControlLine;
   }
 
   /** Reads the arguments of the PUB or HPUB that begins at `at`: `subject [reply] [header size] size`. */

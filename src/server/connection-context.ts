@@ -11,6 +11,8 @@ import type { TransportContext } from './transport/transport.ts';
 export interface ConnectionLimits {
   readonly maxPayload: number;
   readonly maxControlLine: number;
+  /** Undefined: `maxControlLine` also applies to CONNECT. */
+  readonly maxConnectLine?: number;
   /** Maximum bytes that may be pending for a client that does not read. */
   readonly maxPending: number;
   readonly maxConnections: number;

@@ -1,11 +1,15 @@
 /** Remembers the most recently closed connections, for `/connz?state=closed`. */
 import { Cache } from '../base/collections/cache.ts';
+import { excerpt } from '../base/text/excerpt.ts';
 import type { ConnectionReport, SubscriptionReport } from './connection-report.ts';
 
 /** Memory for the subscriptions of all remembered connections. Those of the oldest ones are forgotten first. */
 const SUBSCRIPTIONS_BYTES = 1024 * 1024;
 /** Memory of one subscription, without its texts. */
 const BYTES_PER_SUBSCRIPTION = 128;
+/** Longest remembered name and JWT. Even a client that is refused chooses its names, and a CONNECT may be long. */
+const NAME_BYTES = 1024;
+const JWT_BYTES = 4096;
 /** A connection with more subscriptions is remembered without them. */
 export const MAX_REMEMBERED_SUBSCRIPTIONS = 1024;
 
@@ -23,9 +27,10 @@ export class ConnectionHistory {
     this.#capacity = capacity;
   }
 
-  add(report: ConnectionReport, subscriptions: readonly SubscriptionReport[] = []): void {
+  add(whole: ConnectionReport, subscriptions: readonly SubscriptionReport[] = []): void {
     this.total++;
     if (this.#capacity === 0) return;
+    const report = shortened(whole);
     if (subscriptions.length > 0) this.#subscriptions.set(report.connectionId, subscriptions);
     if (this.#reports.length < this.#capacity) {
       this.#reports.push(report);
@@ -44,6 +49,13 @@ export class ConnectionHistory {
   subscriptionsOf({ connectionId }: ConnectionReport): readonly SubscriptionReport[] {
     return this.#subscriptions.get(connectionId) ?? [];
   }
+}
+
+function shortened(report: ConnectionReport): ConnectionReport {
+  const short = { ...report };
+  for (const field of ['name', 'lang', 'version', 'user'] as const) short[field] = excerpt(report[field], NAME_BYTES);
+  if ((short.signed?.jwt?.length ?? 0) > JWT_BYTES) short.signed = { ...short.signed!, jwt: undefined };
+  return short;
 }
 
 function bytesOf(subscriptions: readonly SubscriptionReport[]): number {

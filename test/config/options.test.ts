@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createAccount, createOperator } from '@nats-io/nkeys';
 import { CLUSTER, load, problemsOf } from './fixture.ts';
 
 test('all problems of a file are reported at once, each with its place', () => {
@@ -203,11 +204,20 @@ test('options without an effect here are accepted', () => {
   assert.deepEqual(warnings, []);
 });
 
-test('feature flags are booleans, and unknown ones are accepted', () => {
+test("an unknown feature flag is named in a warning, and the reference server's flags are not", () => {
+  const { options, warnings } = load('feature_flags { hold-apply-level: true }');
+  assert.equal(options.featureFlags.hold_apply_level, undefined);
+  assert.match(warnings.join(), /1:17: feature_flags: unknown flag "hold-apply-level" .*hold_apply_level/);
+  const theirs = 'feature_flags { js_api_reply_v2: true, js_raft_delete_range: false, js_snapshot_sources: true }';
+  assert.deepEqual(load(theirs).warnings, []);
+});
+
+test('feature flags are booleans, whose names may have any case', () => {
+  assert.equal(load('feature_flags { HOLD_APPLY_LEVEL: true }').options.featureFlags.hold_apply_level, true);
   const flags = (text: string) => load(text).options.featureFlags.js_ack_fc_v2;
   assert.equal(flags(''), false);
   assert.equal(flags('feature_flags { js_ack_fc_v2: true, other: false }'), true);
-  assert.equal(flags('feature_flags { JS_ACK_FC_V2: true }'), false);
+  assert.equal(flags('feature_flags { JS_ACK_FC_V2: true }'), true);
   assert.deepEqual(problemsOf('feature_flags: true'), ['1:1: feature_flags: expected a map, got a boolean']);
   assert.deepEqual(problemsOf('feature_flags { js_ack_fc_v2: "yes" }'), [
     '1:17: feature_flags.js_ack_fc_v2: expected a boolean, got a string',
@@ -279,4 +289,39 @@ test('console levels above view need users that log in', () => {
   assert.deepEqual(offered(`console: Actions\n${users}`), { enabled: true, messages: true, actions: true });
   assert.match(problemsOf('http: 8222\nconsole: actions')[0]!, /^2:1: console: "actions" needs users to log in/);
   assert.match(problemsOf('console: all')[0]!, /expected one of off, view, messages, actions, got "all"/);
+});
+
+test('a CONNECT may have 64 KiB with an operator or a callout, unless the file has a limit of its own', () => {
+  const limit = (text: string): number => load(text).options.maxConnectLineBytes;
+  const operator = `trusted_keys: ${createOperator().getPublicKey()}\n`;
+  const callout = `authorization { users: [{ user: a, password: a }]
+    auth_callout { issuer: ${createAccount().getPublicKey()}, auth_users: [a] } }\n`;
+  assert.deepEqual(['port: 1', 'max_control_line: 8192', 'max_connect_line: 9000'].map(limit), [4096, 8192, 9000]);
+  for (const logins of [operator, callout]) {
+    const more = ['', 'max_control_line: 1024', 'max_control_line: 100000', 'max_connect_line: 5000'];
+    assert.deepEqual(
+      more.map((line) => limit(logins + line)),
+      [65_536, 1024, 100_000, 5000],
+    );
+  }
+});
+
+test('options of nats-server 2.15.4 that are missing here are refused by name', () => {
+  const sharing = (exported: string, imported = '', more = ''): string =>
+    `accounts { A { exports: [{ stream: "${exported}" }] }
+      B { imports: [${imported && `{ stream: { account: A, subject: "${imported}" }${more} }`}] } }`;
+  const refusals = {
+    'allowed_algorithms: [ed25519]': '"allowed_algorithms"',
+    'tls { verify: optional }': '"tls.verify: optional"',
+    'mappings { "a.{{account-hash()}}": b }': '"{{account-hash()}}"',
+    'mappings { a: "b.{{account-hash()}}" }': '"{{account-hash()}}"',
+    [sharing('a.{{Account-Hash()}}')]: '"{{Account-Hash()}}"',
+    [sharing('>', 'a.{{account-hash-import()}}')]: '"{{account-hash-import()}}"',
+    [sharing('>', 'a', ', prefix: "{{account-hash()}}"')]: '"{{account-hash()}}"',
+    'leafnodes { remotes: [{ url: "leaf://h", deny_imports: "a.{{account-hash-leaf-remote()}}" }] }':
+      '"{{account-hash-leaf-remote()}}"',
+  };
+  for (const [text, named] of Object.entries(refusals))
+    assert.ok(problemsOf(text).join().includes(`${named} is not supported by this version`), text);
+  assert.deepEqual(load('gateway { name: c, ping_interval: "5s", ping_max: 3 }').warnings, []);
 });

@@ -480,6 +480,16 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Consumers',
+    what: 'An in-progress ack after a nak changes nothing until the message is delivered again.',
+    why: "`nats-server` replaces the nak's delay by `ack_wait`, so a worker's last timer makes the message early or late.",
+  },
+  {
+    topic: 'Consumers',
+    what: 'A consumer with `ack_policy: flow_control` always has a heartbeat of 1 s. If it feeds our mirror or source from a `nats-server`, keep its heartbeat below 10 s.',
+    why: '`nats-server` 2.15.4 allows up to a minute. Our mirrors and sources start their session again after 10 s of silence.',
+  },
+  {
+    topic: 'Consumers',
     what: 'The delay of a nak keeps its end when `ack_wait` is changed.',
     why: '`nats-server` stores it as a shifted delivery time, so the message comes early or late.',
   },
@@ -569,6 +579,26 @@ export const DIFFERENCES: readonly Difference[] = [
     topic: 'Consumers',
     what: 'In a cluster, CONSUMER.LIST of an unknown stream gives 10059, and CONSUMER.UNPIN reads its body before it looks up the consumer.',
     why: 'A single `nats-server` does the same; clients need not know whether they talk to a cluster.',
+  },
+  {
+    topic: 'Streams',
+    what: 'A republished copy has no `Nats-Expected-…`, `Nats-Batch-…` or `Nats-Trace-Hop` headers. It keeps `Nats-Rollup` and `Nats-TTL`, so a stream that stores such copies must allow those, or it refuses them and logs `publish.dropped`.',
+    why: 'The removed headers concern only the first publish. With `nats-server`, they make a second stream refuse the copy.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'Names in `feature_flags` may have any case, and an unknown one fails `-t`. A reload can change only `hold_apply_level`.',
+    why: '`nats-server` ignores a misspelt flag, which here could end a trial period. Since 2.15.4 it reloads all its flags.',
+  },
+  {
+    topic: 'Configuration',
+    what: 'A domain may be called `ACK`, `FC`, `SNAPSHOT` or `EVENT`.',
+    why: '`nats-server` refuses these names since 2.15.3, so avoid them if you link the two.',
+  },
+  {
+    topic: 'Configuration',
+    what: "A reload can renew an operator's JWT, but not change its signing keys.",
+    why: '`nats-server` 2.15.4 also reloads the keys. Restart the nodes one by one instead.',
   },
   {
     topic: 'Streams',

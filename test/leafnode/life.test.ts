@@ -134,6 +134,26 @@ test('a link on which a message arrives slowly is not stale and sends receipts, 
     await peer.expect(/-ERR 'Stale Connection'/);
   }));
 
+test('a remote counts as unlinked until its link is open, and again when that ends', async () => {
+  const hub = startLinked('hub', HUB);
+  const spoke = startLinked('spoke', 'leafnodes { remotes: [{ url: "leaf://hub" }, { url: "leaf://away" }] }');
+  const unlinked = (): string[] => spoke.leafNodes.unlinkedRemotes().map(({ urls }) => urls[0]!.host);
+  assert.deepEqual(unlinked(), ['hub', 'away']);
+  await linked(spoke);
+  assert.deepEqual(unlinked(), ['away']);
+  await hub.stop();
+  await linked(spoke, 0);
+  assert.deepEqual(unlinked(), ['hub', 'away']);
+  await spoke.stop();
+});
+
+test('the pings of the leafnodes block replace those of the server', () =>
+  withServer('leafnodes { port: -1, ping_interval: "1s", ping_max: 1 }', async (server) => {
+    const peer = await linkTo('hub');
+    server.runtime.advance(6_000);
+    await peer.expect(/-ERR 'Stale Connection'/);
+  }));
+
 test('a server that knows no receipts gets a PING instead', () =>
   withServer(HUB, async (server) => {
     const peer = await linkTo('hub');

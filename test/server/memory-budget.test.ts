@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryBudget } from '../../src/base/memory/memory-budget.ts';
 import { STALL_MS } from '../../src/base/time-limits.ts';
+import type { ClientConnection } from '../../src/server/connection.ts';
+import type { Authenticator } from '../../src/server/rights/connection-auth.ts';
 import { SECOND_TIER } from '../harness/seeds.ts';
 import { CONNECT, startServer, TestClient, type TestServer, until } from './harness.ts';
 
@@ -163,4 +165,83 @@ test('under critical pressure, a node with many clients refuses further ones', a
   assert.ok(first.every(({ closed }) => !closed));
   server.budget.pressure = 'normal';
   assert.equal(await (await TestClient.connected(server)).roundTrip(), 'PONG\r\n');
+});
+
+/** A small node that allows logins of 64 KiB. Each waits in `undecided` until the test accepts it. */
+function serverForLongLogins() {
+  const budget = new MemoryBudget(32 * MIB);
+  const undecided = new Set<() => void>();
+  const authenticator: Authenticator = {
+    advertised: true,
+    anonymous: undefined,
+    challenge: () => undefined,
+    authenticate: (_attempt, settle) => {
+      const accept = (): void => {
+        undecided.delete(accept);
+        settle({ kind: 'accepted', identity: { account: '$G', isSystemAccount: false, user: 'u' } });
+      };
+      undecided.add(accept);
+      return () => void undecided.delete(accept);
+    },
+  };
+  const server = startServer({ memoryBudget: budget, authenticator, limits: { maxConnectLine: 64 * KIB } });
+  const logIn = async (line: string): Promise<TestClient> => {
+    const client = new TestClient(server);
+    const answered = client.roundTrip(line);
+    await until('the login is decided or refused', () => undecided.size > 0 || client.closed);
+    for (const accept of undecided) accept();
+    await answered;
+    return client;
+  };
+  return { ...server, budget, undecided, logIn };
+}
+
+function loginOf(bytes: number, field = 'auth_token'): string {
+  return `CONNECT ${`{"verbose":false,"${field}":"`.padEnd(bytes - 2, 'x')}"}\r\n`;
+}
+
+test('only CONNECT may be as long as max_connect_line, and an accepted one counts as kept', async () => {
+  const server = serverForLongLogins();
+  const client = await server.logIn(loginOf(64 * KIB));
+  assert.ok(!client.closed && server.budget.kept.heldBytes > 64 * KIB);
+  assert.equal(server.budget.shares.unparsed.heldBytes, 0);
+  assert.match(await client.roundTrip(`SUB ${'x'.repeat(5 * KIB)} 1\r\n`), /maximum control line exceeded/);
+  assert.match((await server.logIn(loginOf(64 * KIB + 1))).received, /maximum control line exceeded/);
+  await assertAllReleased(server);
+});
+
+for (const [state, line] of [
+  ['unfinished', loginOf(30 * KIB).slice(0, -2)],
+  ['undecided', loginOf(30 * KIB)],
+] as const) {
+  test(`long logins that are ${state} stay within the share for input, and push out no user`, async () => {
+    const server = serverForLongLogins();
+    const { unparsed } = server.budget.shares;
+    const user = await server.logIn(CONNECT);
+    const [connection] = server.frontEnd.connections();
+    // The user holds more input than any stranger.
+    const paused = connection as ClientConnection;
+    paused.pause();
+    paused.parser.feed(Buffer.from(publish('a', 100 * KIB)));
+    paused.memory.chargeInput(paused.parser.heldBytes, user.transport);
+    const strangers = Array.from({ length: 300 }, () => new TestClient(server));
+    for (const stranger of strangers) {
+      stranger.send(line.slice(0, KIB));
+      stranger.send(line.slice(KIB));
+      await nextTurn();
+      assert.ok(!unparsed.isOverdrawn);
+    }
+    await until('strangers are closed', () => strangers.filter(({ closed }) => closed).length > 150);
+    assert.ok(server.undecided.size * 30 * KIB < unparsed.fullBytes);
+    assert.match(strangers.find(({ closed }) => closed)!.received, /-ERR 'Login Service Unavailable'/);
+    assert.equal(user.closed, false);
+    await assertAllReleased(server);
+  });
+}
+
+test('a closed connection is remembered with an excerpt of a long name', async () => {
+  const server = serverForLongLogins();
+  await server.logIn(loginOf(60 * KIB, 'name'));
+  await assertAllReleased(server);
+  assert.match(server.frontEnd.history.all()[0]!.name, /^x{100,512}\.\.\.x{100,512}$/);
 });

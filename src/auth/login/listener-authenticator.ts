@@ -137,16 +137,14 @@ export class ListenerAuthenticator implements Authenticator {
         return cancel ?? (() => undefined);
       }
       case 'needsAccount': {
-        let isWanted = true;
         const found = (claims: Resolved<AccountClaims>): void => {
-          if (!isWanted) return;
           if (claims === RESOLVER_AWAY) fetched({ ...proofs, unresolved: need.account });
           else fetched(this.#withAccounts(proofs, [need.account, claims]));
         };
         const atHand = accounts?.current(need.account);
-        if (atHand !== undefined || accounts === undefined) found(atHand);
-        else void accounts.lookup(need.account).then(found);
-        return () => (isWanted = false);
+        if (atHand === undefined && accounts !== undefined) return whenResolved(accounts.lookup(need.account), found);
+        found(atHand);
+        return () => undefined;
       }
       case 'needsCallout': {
         // Services find the JWT in its usual place, also if it is the sentinel's or came as a token.
@@ -173,6 +171,12 @@ export class ListenerAuthenticator implements Authenticator {
     const key = claimedKey.startsWith('U') ? claimedKey : '';
     return shownName(this.rules, proofs) || key || (signed?.claims.subject ?? '');
   }
+}
+
+/** Cancelling frees `callback` at once, and with it the login's credentials, however long `result` takes. */
+function whenResolved<T>(result: Promise<T>, callback: ((value: T) => void) | undefined): Cancel {
+  void result.then((value) => callback?.(value));
+  return () => (callback = undefined);
 }
 
 function offeredJwt({ tokenMayBeJwt, options: { credentials } }: AuthenticationAttempt): string {

@@ -1,7 +1,7 @@
 /** Parses `mappings`, by which messages published to one subject are delivered on another instead. */
 import { compileSubjectTransform } from '../../base/matching/subject-transform.ts';
 import type { SubjectMappingOptions } from './options.ts';
-import { text, type Reader, type Reading } from '../tables/readers.ts';
+import { accountHashProblem, text, type Reader, type Reading } from '../tables/readers.ts';
 import { readSection, section, set } from '../tables/section.ts';
 import { kindName, type ConfigValue } from '../syntax/values.ts';
 
@@ -76,6 +76,8 @@ export function mappingProblem(
   source: string,
   destinations: SubjectMappingOptions['destinations'],
 ): string | undefined {
+  const hashed = accountHashProblem(source, ...destinations.map(({ subject }) => subject));
+  if (hashed !== undefined) return `Error adding mapping for "${source}" : ${hashed}`;
   const totals = new Map<string | undefined, number>();
   for (const { subject, percent: share, cluster } of destinations) {
     const compiled = compileSubjectTransform(source, subject, () => 0);

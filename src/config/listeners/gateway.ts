@@ -34,7 +34,7 @@ export const gateway = section<GatewayDraft>([
   ['port', set('port', port)], // Port part of `listen`.
   ['gateways', remotes], // See [`gateway.gateways`](#gatewaygateways).
   ['host net advertise authorization tls connect_retries connect_backoff', inert()],
-  ['reject_unknown reject_unknown_cluster write_deadline write_timeout', inert()],
+  ['reject_unknown reject_unknown_cluster write_deadline write_timeout ping_interval ping_max', inert()],
 ]);
 
 function remotes(draft: GatewayDraft, reading: Reading): void {

@@ -7,9 +7,11 @@ import { isValidSubject } from '../../base/matching/subjects.ts';
 import { GLOBAL_ACCOUNT, type SecurityOptions, type UserOptions } from '../accounts/options.ts';
 import type { Position, Problems } from '../tables/problems.ts';
 import {
+  accountHashProblem,
   secret,
   duration,
   flag,
+  integer,
   port,
   text,
   texts,
@@ -22,7 +24,7 @@ import {
 } from '../tables/readers.ts';
 import { inert, nested, section, set, unsupported, listen, readMap } from '../tables/section.ts';
 import { option, optional, rowsOf, valuesOf, type DraftOf, type ValuesOf } from '../tables/table.ts';
-import { DEFAULT_LEAF_HANDSHAKE_MS, DEFAULT_PROXY_TIMEOUT_MS } from '../time-limits.ts';
+import { DEFAULT_LEAF_HANDSHAKE_MS, DEFAULT_PROXY_TIMEOUT_MS, MIN_PING_INTERVAL_MS } from '../time-limits.ts';
 import { dialingTls, hubTls } from '../tls/tls.ts';
 import { kindName } from '../syntax/values.ts';
 
@@ -43,6 +45,9 @@ const LEAF_NODES = {
   isolate: option('isolate_leafnode_interest isolate', flag, false),
   /** Closes a link that neither reads nor sends for this long; a `nats-server` gets this time for each 64 KiB. */
   writeDeadlineMs: optional('write_deadline', interval),
+  /** Time between pings on a leaf link; a reload changes it for new links. */
+  pingIntervalMs: optional('ping_interval', duration({ min: MIN_PING_INTERVAL_MS, seconds: 'allowed' })),
+  pingMax: optional('ping_max', integer({ min: 1 })), // Unanswered pings after which a link is closed.
 };
 
 const LISTENER = {
@@ -249,6 +254,8 @@ function subjects(reading: Reading): readonly string[] | undefined {
   for (const subject of read ?? []) {
     if (!isValidSubject(subject))
       reading.problems.error(reading.position, `${reading.name}: "${subject}" is not a valid subject`);
+    const problem = accountHashProblem(subject);
+    if (problem !== undefined) reading.problems.error(reading.position, `${reading.name}: ${problem}`);
   }
   return read;
 }

@@ -8,6 +8,7 @@ import { type ImportInAccount, withoutCycles } from './import-cycles.ts';
 import { Offers } from './offers.ts';
 import type { ExportOptions, ImportOptions } from '../accounts/options.ts';
 import type { Problems } from '../tables/problems.ts';
+import { accountHashProblem } from '../tables/readers.ts';
 import { latencyProblem } from './service-latency.ts';
 import type { ExportDraft, ImportDraft, SharedKind } from './sharing.ts';
 import { DEFAULT_RESPONSE_MS } from '../time-limits.ts';
@@ -77,6 +78,8 @@ function assembleExport(
   if (!isValidSubject(subject) || (accountTokenPosition > 0 && named !== '*')) {
     problems.error(position, `Error adding ${kind} export "${subject}": sublist: invalid subject`);
   }
+  const hashed = accountHashProblem(subject);
+  if (hashed !== undefined) problems.error(position, `Error adding ${kind} export "${subject}": ${hashed}`);
   const { responseType: type = 'singleton', responseMs: timeoutMs = DEFAULT_RESPONSE_MS } = draft;
   const allowed = accounts.length === 0 ? undefined : accounts;
   const common = {
@@ -112,6 +115,11 @@ function assembleImport(
   const refuse = (reason: string): undefined => {
     problems.error(position, `Error adding ${kind} import "${written}": ${reason}`);
   };
+  const hashed = accountHashProblem(written, localSubject(draft, written));
+  if (hashed !== undefined) {
+    refuse(hashed);
+    return;
+  }
   const subject = withoutPlaceholders(written);
   const found = authorization(offered, kind, subject, importer);
   if (!isValidSubject(subject)) {

@@ -80,6 +80,12 @@ export function nameText(what: string): Reader<string> {
   };
 }
 
+/** Refuses the reference server's functions for the hash of an account. As plain text, they would match no subject. */
+export function accountHashProblem(...subjects: readonly (string | undefined)[]): string | undefined {
+  const found = /\{\{\s*account-hash[a-z-]*\s*\(/i.exec(subjects.join(' '));
+  return found === null ? undefined : `"${found[0]})}}" is not supported by this version: write out the hash`;
+}
+
 /** The name of a JetStream domain. An empty one means none. */
 export function domain(reading: Reading): string | undefined {
   const value = text(reading);

@@ -49,7 +49,7 @@ const options = section<TlsDraft>([
   /** Several pairs, `[{ cert_file, key_file }, …]`; a client gets the one for the host name that it asks for. */
   ['certs certificates', set('pairs', keyPairs)],
   ['ca_file', set('caFile', text)], // Authorities that may sign the certificates of the other side.
-  ['verify', set('verify', flag)], // Requires a client certificate.
+  ['verify', verify], // Requires a client certificate.
   /** Requires a client certificate, which also [selects the user](tls.md#users-by-certificate). */
   ['verify_and_map', set('mapUsers', flag)],
   /**
@@ -83,6 +83,13 @@ const options = section<TlsDraft>([
   ['verify_cert_and_check_known_urls ocsp_peer', unsupported()],
   ['cert_store cert_match cert_match_by cert_match_skip_invalid ca_certs_match', unsupported()],
 ]);
+
+function verify(draft: TlsDraft, reading: Reading): void {
+  const { name, value, position, problems } = reading;
+  if (value.kind === 'string' && value.value.toLowerCase() === 'optional')
+    problems.error(position, `"${name}: optional" is not supported by this version: set it to true or false`);
+  else set<TlsDraft, 'verify'>('verify', flag)(draft, reading);
+}
 
 /** Reads a complete `tls { … }` block. */
 export const tls: Reader<TlsOptions> = (reading) => readTls(reading, {});

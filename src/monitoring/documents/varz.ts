@@ -109,6 +109,7 @@ function limitFields(options: ServerOptions, listeners: Listeners) {
     https_port: options.monitoring?.secure === true ? (listeners.port('monitoring') ?? 0) : 0,
     auth_timeout: options.security.timeoutMs / 1000,
     max_control_line: options.maxControlLineBytes,
+    max_connect_line: options.maxConnectLineBytes,
     max_payload: options.maxPayloadBytes,
     max_pending: options.maxPendingBytes,
   };

@@ -6,6 +6,7 @@ export function connectionLimits(options: ServerOptions): Partial<ConnectionLimi
   return {
     maxPayload: options.maxPayloadBytes,
     maxControlLine: options.maxControlLineBytes,
+    maxConnectLine: options.maxConnectLineBytes,
     maxPending: options.maxPendingBytes,
     maxConnections: options.maxConnections === -1 ? Number.MAX_SAFE_INTEGER : options.maxConnections,
     maxSubscriptions: options.maxSubscriptions,

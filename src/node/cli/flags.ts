@@ -73,6 +73,7 @@ const ROWS: readonly (readonly [names: string, flag: Flag])[] = [
   ['n name server_name', text(setServerName)],
   ['c config', text((target, value) => (target.configFile = value))],
   ['t', on((target, value) => (target.testConfig = value))],
+  ['test_reload', text((target) => target.problems.push('"--test_reload" is not supported by this version'))],
   ['P pid', text((target, value) => (target.overrides.pidFile = value))],
   ['ports_file_dir', text((target, value) => (target.overrides.portsFileDir = value))],
   ['m http_port', integer((target, value) => (target.overrides.httpPort = value))],

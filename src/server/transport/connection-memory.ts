@@ -9,6 +9,8 @@ import type { TransportKind } from './transport-kinds.ts';
 /** Memory of an idle connection, and the addition for TLS. */
 const CONNECTION_BYTES = 12 * 1024;
 const TLS_BYTES = 36 * 1024;
+/** `CONNECTION_BYTES` covers a login of this length. */
+const USUAL_LOGIN_BYTES = 4096;
 /** Input that the layers below a stream have read ahead when its connection is paused. */
 const READ_AHEAD_BYTES = 96 * 1024;
 
@@ -28,10 +30,14 @@ interface ChargedTransport {
 
 export class ConnectionMemory implements InputMemory, LargeSender, MemoryHolder {
   unparsedBytes = 0;
+  isStranger = false;
   readonly #clients: ClientMemory;
   readonly #transport: ChargedTransport;
   readonly #readsAhead: boolean;
   #keptBytes: number;
+  /** Memory of a long login. It counts as input while it is undecided, and as kept once it is accepted. */
+  #undecidedLoginBytes = 0;
+  #acceptedLoginBytes = 0;
 
   constructor(clients: ClientMemory, transport: ChargedTransport, { isEncrypted, readsAhead }: StreamLayers) {
     this.#clients = clients;
@@ -62,8 +68,25 @@ export class ConnectionMemory implements InputMemory, LargeSender, MemoryHolder 
     this.#clients.largeMessages.release(this);
   }
 
-  /** `heldBytes`: the input that the parser has kept. More may wait in `stream`. */
-  chargeInput(heldBytes: number, stream: Readable): void {
+  /** `lineBytes`: the length of the CONNECT. Its texts take twice as much if they are decoded, or are not Latin-1. */
+  loginBegan(lineBytes: number): void {
+    this.#undecidedLoginBytes = 2 * Math.max(0, lineBytes - USUAL_LOGIN_BYTES);
+  }
+
+  /** The connection keeps its credentials, because a reload checks them again. */
+  loginAccepted(): void {
+    const growth = this.#undecidedLoginBytes - this.#acceptedLoginBytes;
+    if (growth > 0) this.#clients.budget.kept.charge(growth);
+    else this.#clients.budget.kept.release(-growth);
+    this.#keptBytes += growth;
+    this.#acceptedLoginBytes += growth;
+    this.#undecidedLoginBytes = 0;
+    this.isStranger = false;
+  }
+
+  /** `parserBytes`: the input that the parser has kept. More may wait in `stream`. */
+  chargeInput(parserBytes: number, stream: Readable): void {
+    const heldBytes = parserBytes + this.#undecidedLoginBytes;
     const isAhead = this.#readsAhead && this.gate.isPaused;
     if ((heldBytes === 0 && this.unparsedBytes === 0 && !isAhead) || this.#isReleased()) return;
     const aheadBytes = isAhead ? Math.max(READ_AHEAD_BYTES, stream.readableLength) : 0;

@@ -27,6 +27,7 @@ const CHANGING = {
     feature_flags { hold_apply_level: $FLAG }
     debug: $FLAG, trace: $FLAG, trace_verbose: $FLAG, trace_headers: $FLAG, logtime: $FLAG, logtime_utc: $FLAG
     leafnodes { port: 7422, reconnect: 7001s, write_deadline: 7001s, authorization { timeout: 7001 }
+      ping_interval: 7001s, ping_max: 7001
       remotes: [{ url: "nats://192.0.2.9:7001", account: SPARE7001 }]
     }`,
   jetstream: `balance_leaders: $FLAG, scrub_interval: 7001s, sick_leader_patience: 7001s
