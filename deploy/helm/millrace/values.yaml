@@ -150,6 +150,7 @@ container:
   ports: { nats: {}, cluster: {}, monitor: {}, websocket: {}, leafnodes: {}, mqtt: {} }
   env: {} # NAME: text, or NAME: { valueFrom: … }
   # The heap is given half of the memory limit. These defaults give way to a lower limit, or a higher request, of yours.
+  # A limit of 1Gi also grows to hold config.jetstream.memoryStore.maxSize.
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1Gi }

@@ -163,10 +163,12 @@ volumeMounts:
 
 {{/*
 Kubernetes refuses a request above its limit. Values that set only one of the two would meet the other's default in
-values.yaml, which therefore gives way. Takes and returns the container as YAML.
+values.yaml, which therefore gives way. The default limit also grows until it holds the memory store, by the rule with
+which the server sizes that store for a limit. Takes root, and the container as YAML in text. Returns the container.
 */}}
 {{- define "millrace.withFittingResources" -}}
-{{- $container := fromYaml . }}
+{{- $container := fromYaml .text }}
+{{- $hasDefaultLimit := eq (toString (($container.resources).limits).memory) "1Gi" }}
 {{- $requests := ($container.resources).requests | default dict }}
 {{- $limits := ($container.resources).limits | default dict }}
 {{- range $resource, $default := dict "cpu" "500m" "memory" "1Gi" }}
@@ -179,7 +181,19 @@ values.yaml, which therefore gives way. Takes and returns the container as YAML.
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .root.Values.config.jetstream }}
+{{- if and $hasDefaultLimit .enabled .memoryStore.enabled .memoryStore.maxSize }}
+{{- $neededMi := addf (divf (include "millrace.size" .memoryStore.maxSize) 1048576 0.75) 192 | ceil | int64 }}
+{{- if gt (mulf $neededMi 1048576) (include "millrace.quantity" $limits.memory | float64) }}{{ $_ := set $limits "memory" (printf "%dMi" $neededMi) }}{{ end }}
+{{- end }}
+{{- end }}
 {{- toYaml $container }}
+{{- end }}
+
+{{/* A size of the server's configuration, such as 1Gi or 512MB, as a number. A variable gives 0. */}}
+{{- define "millrace.size" -}}
+{{- $size := toString . | upper }}
+{{- include "millrace.quantity" (regexReplaceAll "K$" (regexReplaceAll "([KMGT])(IB?|B)$" $size "${1}i") "k") }}
 {{- end }}
 
 {{/* A quantity of Kubernetes, such as 512Mi or 250m, as a number. */}}

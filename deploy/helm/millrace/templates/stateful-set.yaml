@@ -40,7 +40,7 @@ spec:
     {{- end }}
   {{- end }}
   containers:
-    - {{ include "millrace.changed" (dict "text" (include "millrace.container" .) "with" .Values.container) | include "millrace.withFittingResources" | nindent 6 | trim }}
+    - {{ include "millrace.changed" (dict "text" (include "millrace.container" .) "with" .Values.container) | dict "root" . "text" | include "millrace.withFittingResources" | nindent 6 | trim }}
     {{- if .Values.reloader.enabled }}
     - {{ include "millrace.changed" (dict "text" (include "millrace.reloader" .) "with" .Values.reloader) | nindent 6 | trim }}
     {{- end }}
