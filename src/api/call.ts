@@ -178,6 +178,14 @@ export function requireDisk({ stream }: StreamCall): void {
   if (stream.awaitsDisk) throw new UnavailableError('notReady', 'the disk of this node has paused');
 }
 
+/**
+ * True if the call's client may have given up. A call that removes messages asks again just before its change, because
+ * publishes don't wait for the account's lock, and it would remove those that came after its timeout.
+ */
+export function isOverdue({ backend, request }: Pick<Call, 'backend' | 'request'>): boolean {
+  return backend.runtime.monotonicMs() > (request.deadlineMs ?? Infinity);
+}
+
 /** Lets the client's later publishes follow. If this notice is lost, its node holds them until the call is answered. */
 export function endHold({ backend, request, sharedHolds }: Call): void {
   for (const hold of sharedHolds ?? [request.hold]) {

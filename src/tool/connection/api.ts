@@ -3,8 +3,12 @@
  * fields of the answers. Here an answer stays as the server sent it, so that --json can print it.
  */
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
+import { CALL_OVERDUE } from '../../base/api/api-errors.ts';
 import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../../base/api/call-conditions.ts';
 import { ApiRefusal, describe, isNoResponders, ToolError } from '../failure.ts';
+
+/** How often a call is sent that the server refuses because it has waited too long behind others. */
+const OVERDUE_ATTEMPTS = 10;
 
 interface Answer {
   readonly error?: { readonly code: number; readonly err_code: number; readonly description: string };
@@ -92,15 +96,19 @@ export class ApiClient {
     const { condition } = this.#options;
     const headers = (condition ?? further) && (await headersOf(condition, further));
     const options = { timeout: this.#timeoutMs, ...(headers && { headers }) };
-    this.#trace(`>>> ${this.#prefix}.${call} ${payload}`);
-    const message = await this.connection
-      .request(`${this.#prefix}.${call}`, payload, options)
-      .catch((error: unknown) => {
-        throw this.#explained(error);
-      });
-    const answer = message.string();
-    this.#trace(`<<< ${answer}`);
-    return parseAnswer(answer, body) as T & { readonly type: string };
+    for (let attempt = 1; ; attempt++) {
+      this.#trace(`>>> ${this.#prefix}.${call} ${payload}`);
+      const message = await this.connection
+        .request(`${this.#prefix}.${call}`, payload, options)
+        .catch((error: unknown) => {
+          throw this.#explained(error);
+        });
+      const answer = message.string();
+      this.#trace(`<<< ${answer}`);
+      // After any other error with this code, the call may have had its effect.
+      const isOverdue = (JSON.parse(answer) as Answer).error?.description === CALL_OVERDUE.description;
+      if (!isOverdue || attempt === OVERDUE_ATTEMPTS) return parseAnswer(answer, body) as T & { readonly type: string };
+    }
   }
 
   #explained(error: unknown): unknown {

@@ -199,8 +199,8 @@ export const RM_BUCKET = command({
 });
 
 export async function removeStore(context: Context, bucket: string, force: boolean): Promise<void> {
-  const store = await openStore(context, bucket);
+  await openStore(context, bucket);
   await context.confirm(`Delete ${bucket} with all its objects?`, force);
-  await store.destroy();
+  await (await context.api()).request(`STREAM.DELETE.${PREFIX}${bucket}`);
   await context.output.document({ success: true }, () => `Deleted ${bucket}.\n`);
 }
