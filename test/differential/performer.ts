@@ -227,8 +227,8 @@ export class Performer {
     }
     const { seq: acked, attempts } = tokensOf(subject);
     // Only the reference server lets an in-progress ack replace the delay of a nak.
-    if (as === 'later') this.#delayed.add(`${name} ${acked}`);
-    if (as === 'progress' && this.#delayed.has(`${name} ${acked}`)) return SKIPPED;
+    if (as === 'later') this.#delayed.add(`${name} ${String(acked)}`);
+    if (as === 'progress' && this.#delayed.has(`${name} ${String(acked)}`)) return SKIPPED;
     const confirmation = (await this.session.request(subject, ACK_BODIES[as])).map(statusOf);
     return {
       acked,
