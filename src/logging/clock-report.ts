@@ -1,4 +1,4 @@
-/** Logs a line when the system clock was changed. */
+/** Logs a line when the system clock was changed, or has started ahead of the peers' clocks. */
 import { CLOCK_CHECK_MS } from '../base/time-limits.ts';
 import type { NodeClock } from '../base/time/node-clock.ts';
 import { US_PER_MS } from '../base/time/units.ts';
@@ -10,6 +10,7 @@ export class ClockReport {
   readonly #clock: NodeClock;
   readonly #logger: Logger;
   #movedUs = 0;
+  #hasStartedAhead = false;
   #timer: Timer;
 
   constructor(clock: NodeClock, logger: Logger) {
@@ -47,7 +48,17 @@ export class ClockReport {
           'clock.stepped',
         );
       }
+      this.#reportWrongStart();
       this.#timer = this.#lookLater();
     });
+  }
+
+  #reportWrongStart(): void {
+    const aheadMs = Math.round(this.#clock.startedAheadUs / US_PER_MS);
+    if (aheadMs > 0 && !this.#hasStartedAhead) {
+      const text = `The system's clock started ${goDurationText(aheadMs)} ahead of other nodes: that makes no message older`;
+      this.#logger.warn(logSentence(text, { aheadMs }), 'clock.startedAhead');
+    }
+    this.#hasStartedAhead = aheadMs > 0;
   }
 }

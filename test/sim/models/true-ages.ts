@@ -4,7 +4,7 @@
  *
  * The models can't do that, because they go by the log's time. Once a clock has been set, this check excuses small
  * jumps, mirrors, and all that follows the start of a server. ../scenarios/clock-jumps.test.ts also sets clocks by days
- * at drawn moments, between restarts, handovers and pauses.
+ * at drawn moments, between restarts, handovers and pauses, and starts nodes with clocks that are ahead.
  */
 import type { Runtime } from '../../../src/base/runtime.ts';
 import { MIN_CLOCK_JUMP_US } from '../../../src/base/time-limits.ts';
@@ -30,7 +30,7 @@ export class TrueAges {
   /** The errors that clocks have had, and the largest difference between two that is too small for a jump. */
   readonly #errorsMs = new Set([0]);
   #smallJumpMs = 0;
-  /** True once a server has started after a clock was set. It trusts that clock, as the manual says. */
+  /** True once a server has started after a clock was set. Without its peers it trusts that clock, as the manual says. */
   #isExcused = false;
 
   constructor(around: NodeSurroundings) {
