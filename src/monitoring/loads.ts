@@ -3,6 +3,7 @@
  * monitoring documents, the metrics and the console. They can be read often: each call is cheap, and the caller may
  * yield to other work between two streams.
  */
+import type { MqttSessionCounts } from '../base/api/mqtt-session-api.ts';
 import type { LevelStatus } from '../cluster/index.ts';
 import type { Termination } from '../console/shapes.ts';
 import type { ConsumerAges, ConsumerInspection, ConsumerProgress, DroppedMessages } from '../consumer/index.ts';
@@ -301,9 +302,10 @@ export interface MqttLoad {
     readonly protocolErrors: number;
     readonly takeovers: number;
     readonly wills: number;
+    readonly expiredSessions: number;
   };
   /** The sessions in the whole cluster, for each account that has had MQTT clients on this server. */
-  sessionCounts(): readonly { readonly account: string; readonly connected: number; readonly absent: number }[];
+  sessionCounts(): readonly MqttSessionCounts[];
 }
 
 /** Returns how full a stream is, from 0 to 1. Undefined: it never refuses messages because it is full. */

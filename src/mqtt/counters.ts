@@ -13,4 +13,5 @@ export class MqttCounters {
   protocolErrors = 0;
   takeovers = 0;
   wills = 0;
+  expiredSessions = 0;
 }

@@ -12,11 +12,11 @@ import {
 } from '../base/api/mqtt-session-api.ts';
 import { shortHash } from '../base/text/short-hash.ts';
 import { isLiteralSubject } from '../base/matching/subjects.ts';
-import { decodeHeaders, endsAtMs, isText, OWN_PREFIX, topicOfSubject, VERSION_NAMES } from './core/index.ts';
+import { decodeHeaders, isText, OWN_PREFIX, topicOfSubject, VERSION_NAMES } from './core/index.ts';
 import type { Publication } from '../protocol/index.ts';
 import type { Publisher } from '../router/index.ts';
 import type { MqttAccount } from './account.ts';
-import { type BrokerContext, maxExpiryMs } from './context.ts';
+import { type BrokerContext, sessionEndMs } from './context.ts';
 import { Author } from './publish/author.ts';
 import { loadRecord } from './sessions/claim.ts';
 import { type Entry, entryOf } from './sessions/directory.ts';
@@ -150,7 +150,7 @@ export class Services {
   }
 
   #summary(entry: Entry): MqttSessionSummary {
-    const endsMs = entry.key === '' ? Infinity : endsAtMs(entry, maxExpiryMs(this.#context));
+    const endsMs = entry.key === '' ? Infinity : sessionEndMs(this.#context, entry);
     return {
       client_id: entry.clientId,
       connected: entry.connected,

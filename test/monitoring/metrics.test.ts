@@ -46,9 +46,9 @@ const everything = sources({
       counters: {
         ...{ connections: { '3.1.1': 2, '5': 1 }, received: [1, 2, 3], sent: [4, 5, 6] },
         ...{ refusedConnects: { login: 1 }, dropped: { expired: 2 } },
-        ...{ storeFailures: 1, protocolErrors: 1, takeovers: 1, wills: 1 },
+        ...{ storeFailures: 1, protocolErrors: 1, takeovers: 1, wills: 1, expiredSessions: 1 },
       },
-      sessionCounts: () => [{ account: AWKWARD, connected: 3, absent: 4 }],
+      sessionCounts: () => [{ account: AWKWARD, connected: 3, absent: 4, abandoned: 0, abandonedForMs: 0 }],
     }),
     streams: () => [
       streamLoad('GONE', { leader: undefined, isHere: false, replica: undefined }),

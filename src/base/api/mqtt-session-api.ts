@@ -1,4 +1,5 @@
 /** The subjects and JSON types of the requests about MQTT sessions, which the broker answers in each account. */
+import { DAY_MS } from '../time/units.ts';
 
 /** The two streams of the broker that the node treats specially. */
 export const MQTT_SESSIONS_STREAM = '$MQTT_sess';
@@ -16,6 +17,19 @@ export const FEW_MESSAGES_HEADER = 'Millrace-Few-Messages';
 
 /** `LIST`, `INFO` or `DELETE` follows. */
 export const MQTT_SESSION_API = '$MQTT.API.SESSION.';
+
+/** A session that never expires counts as abandoned when its device has been absent for this long. */
+export const ABANDONED_SESSION_MS = 30 * DAY_MS;
+
+/** The sessions of one account in the whole cluster. */
+export interface MqttSessionCounts {
+  readonly account: string;
+  readonly connected: number;
+  readonly absent: number;
+  /** The abandoned ones among the absent, and the longest of their absences, or 0. */
+  readonly abandoned: number;
+  readonly abandonedForMs: number;
+}
 
 export interface MqttSessionSummary {
   readonly client_id: string;

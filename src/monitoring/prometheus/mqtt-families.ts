@@ -37,6 +37,10 @@ export const MQTT_FAMILIES: readonly Family[] = [
       'MQTT connections closed because another one took their client id.',
       (scrape) => counters(scrape)?.takeovers,
     ],
+    millrace_mqtt_sessions_expired_total: [
+      'MQTT sessions that this server has ended, with their queues, because their device was absent for too long.',
+      (scrape) => counters(scrape)?.expiredSessions,
+    ],
     millrace_mqtt_wills_total: ['Wills that were published.', (scrape) => counters(scrape)?.wills],
   }),
 ];

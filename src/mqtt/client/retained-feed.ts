@@ -7,7 +7,7 @@ import { pause } from '../../base/runtime.ts';
 import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { SHORT_POLL_MS } from '../../base/time-limits.ts';
 import { candidatesAmong, type Filter, type Outgoing, outgoing, widestSubjects } from '../core/index.ts';
-import { type BrokerContext, wallMs } from '../context.ts';
+import { type BrokerContext, wallMs, withoutJumpsMs } from '../context.ts';
 import type { RetainedMessage, RetainedMessages } from '../store/retained.ts';
 import { asStoreError, StoreError } from '../store/store-error.ts';
 import { UNREADABLE_RETRY_MS } from '../time-limits.ts';
@@ -145,6 +145,6 @@ export class RetainedFeed {
 }
 
 export function retainedCopy(context: BrokerContext, message: RetainedMessage, matches: readonly Filter[]): Outgoing {
-  const times = { publishedMs: message.storedMs, nowMs: wallMs(context) };
+  const times = { publishedMs: withoutJumpsMs(context, message.storedMs), nowMs: wallMs(context) };
   return outgoing(message, matches, { maxQos: 2, ...times, isFromRetained: true });
 }

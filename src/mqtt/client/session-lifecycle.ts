@@ -16,7 +16,7 @@ import {
 } from '../core/index.ts';
 import type { Identity } from '../../server/index.ts';
 import type { MqttAccount } from '../account.ts';
-import { type BrokerContext, maxExpiryMs, wallMs } from '../context.ts';
+import { type BrokerContext, maxExpiryMs, recordMs } from '../context.ts';
 import { type Claim, Superseded } from '../sessions/claim.ts';
 import type { Holding, SessionHolder } from '../sessions/holdings.ts';
 import type { Arrival, ArrivingClient } from '../sessions/sessions.ts';
@@ -164,7 +164,7 @@ export class SessionLifecycle implements SessionHolder, ArrivingClient {
 
   async #storeEnd(session: LiveSession): Promise<void> {
     const { claim } = session;
-    const sinceMs = wallMs(this.#context);
+    const sinceMs = recordMs(this.#context);
     await this.intake?.idle();
     await session.close();
     Object.assign(claim.record, { connected: false, sinceMs });

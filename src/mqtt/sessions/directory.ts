@@ -2,9 +2,10 @@
  * This node's summary of all MQTT session records in an account. It lags behind the stream, so it only says where to
  * look: code that acts on an entry reads the record first, and writes it on condition that it hasn't changed.
  */
+import { ABANDONED_SESSION_MS, type MqttSessionCounts } from '../../base/api/mqtt-session-api.ts';
 import type { PastLogin } from '../../base/logins/past-login.ts';
 import { type Absence, decodeRecord, loginOf, type SessionRecord, shareKey, storedShares } from '../core/index.ts';
-import type { BrokerContext } from '../context.ts';
+import { type BrokerContext, sessionEndMs, wallMs, withoutJumpsMs } from '../context.ts';
 import { SESSIONS, type Streams } from '../store/streams.ts';
 import { SharedRun } from '../store/shared-run.ts';
 import { REREAD_PAUSE_MS } from '../time-limits.ts';
@@ -87,6 +88,21 @@ export class Directory {
   sync({ isExact = false } = {}): Promise<void> {
     if (isExact) this.#rereadAtMs = 0;
     return this.#syncs.run();
+  }
+
+  counts(): Omit<MqttSessionCounts, 'account'> {
+    const nowMs = wallMs(this.#context);
+    const counts = { connected: 0, absent: 0, abandoned: 0, abandonedForMs: 0 };
+    for (const entry of this.entries.values()) {
+      counts[entry.connected ? 'connected' : 'absent']++;
+      // The devices of the reference server's records may be connected to it.
+      if (entry.connected || entry.key === '' || nowMs - entry.sinceMs < ABANDONED_SESSION_MS) continue;
+      const absentMs = nowMs - withoutJumpsMs(this.#context, entry.sinceMs);
+      if (absentMs < ABANDONED_SESSION_MS || sessionEndMs(this.#context, entry) !== Infinity) continue;
+      counts.abandoned++;
+      counts.abandonedForMs = Math.max(counts.abandonedForMs, absentMs);
+    }
+    return counts;
   }
 
   clear(): void {

@@ -70,7 +70,17 @@ test('nodes, interest and leaders are decoded as they were encoded', async () =>
         metaId: text,
         expectedNodes: 3,
       };
-      const hello = { protocol: 1, oldestProtocol: 1, cluster: text, secret: text, from, to: '', link: 2, session: id, wallMs: id || 1 };
+      const hello = {
+        protocol: 1,
+        oldestProtocol: 1,
+        cluster: text,
+        secret: text,
+        from,
+        to: '',
+        link: 2,
+        session: id,
+        wallMs: id || 1,
+      };
       assert.deepEqual(wire.decodeHello(wire.encodeHello(hello)), hello);
       assert.deepEqual(wire.decodeNodes(wire.encodeNodes([from, from])), [from, from]);
       assert.deepEqual(wire.decodeInterests(wire.encodeInterests(interests)), interests);
