@@ -74,12 +74,14 @@ class Site {
 
   async #start(config: string): Promise<void> {
     const users = ['{ user: admin, password: secret }'];
+    const add = async (user: string, options: string): Promise<void> => {
+      const permissions = await new CommandLine().output(['auth', 'permissions', user, ...options.split(' ')]);
+      users.push(`{ user: ${user}, password: secret\n${permissions} }`);
+    };
+    await add('pushed', '--worker OBJ_O.push --allow-sub pushed');
     for (const role of ROLES) {
-      for (const domain of ['', DOMAIN]) {
-        const words = [role + domain, `--${role}`, TARGETS[role], ...(domain === '' ? [] : ['--domain', domain])];
-        const permissions = await new CommandLine().output(['auth', 'permissions', ...words]);
-        users.push(`{ user: ${role}${domain}, password: secret\n${permissions} }`);
-      }
+      await add(role, `--${role} ${TARGETS[role]}`);
+      await add(role + DOMAIN, `--${role} ${TARGETS[role]} --domain ${DOMAIN}`);
     }
     const accounts = `accounts { SHOP { jetstream: enabled, users: [${users.join('\n')}] } }`;
     this.servers = await startServers({ nodes: 1, jetstream: `domain: ${DOMAIN}`, config: `${accounts}\n${config}` });
@@ -254,6 +256,20 @@ describe('roles', () => {
       assert.match(stdout + stderr, expected);
       assert.doesNotMatch(stderr, /permission/i);
     }
+    const forgotten = await millrace.run('consumer info ORDERS pack --user worker --password secret'.split(' '));
+    assert.match(forgotten.stderr, /needs --inbox-prefix/);
+  });
+
+  test('the worker of a push consumer answers flow control and acks, if it may subscribe to the deliveries', async () => {
+    const push = { deliver_subject: 'pushed', flow_control: true, idle_heartbeat: 30e9 };
+    await site.manager.consumers.add('OBJ_O', { durable_name: 'push', ack_policy: AckPolicy.Explicit, ...push });
+    const consumer = await jetstream(await site.as('pushed'), patient()).consumers.getPushConsumer('OBJ_O', 'push');
+    for await (const message of await consumer.consume()) {
+      assert.ok(await message.ackAck());
+      if (message.info.pending === 0) break;
+    }
+    const { num_pending: left, num_ack_pending: open } = await consumer.info();
+    assert.deepEqual([left, open], [0, 0]);
   });
 
   test('of all calls of the API, a role may make only its own, and only in its domain', async () => {

@@ -41,6 +41,7 @@ const ADVISERS = new Map<number | undefined, Adviser>([
 
 /** The client library refuses a large message itself, without a code. */
 const ABOVE_MAX_PAYLOAD = 'max_payload size exceeded';
+const SHARED_INBOX_REFUSED = 'Permissions Violation for Subscription to "_INBOX.';
 
 /** Returns `error` with advice, or unchanged if there is none. `input` has the command's arguments and options. */
 export async function withAdvice(error: unknown, input: Failure['input'], context: Context): Promise<unknown> {
@@ -60,6 +61,7 @@ export async function withAdvice(error: unknown, input: Failure['input'], contex
 
 function adviserFor(error: unknown, text: string): Adviser | undefined {
   if (text.includes(ABOVE_MAX_PAYLOAD)) return aboveMaxPayload;
+  if (text.includes(SHARED_INBOX_REFUSED)) return () => 'A user with a role needs --inbox-prefix _INBOX_USER.';
   return text === NO_ANSWER && !(error instanceof AdvisedError) ? lateStream : ADVISERS.get(apiCode(error));
 }
 
