@@ -3,7 +3,7 @@
  * only types.
  */
 import type { Condition, Severity } from '../base/api/condition.ts';
-import type { KeepingRules, StreamContent } from '../base/config/edit-effects.ts';
+import type { ConsumerFacts, KeepingRules, StreamFacts } from '../base/config/edit-facts.ts';
 import type { MqttSessionInfo, MqttSessionPage } from '../base/api/mqtt-session-api.ts';
 
 /** The rows of each view. */
@@ -74,7 +74,7 @@ export interface Answers {
   readonly saveStream: Saved;
   readonly saveConsumer: Saved;
   readonly deleteStream: object;
-  readonly deleteConsumer: object;
+  readonly deleteConsumer: Edited;
   readonly retryJob: { readonly isPaused: boolean; readonly hasWorker: boolean };
   readonly terminateJob: object;
   readonly deleteMessage: object;
@@ -82,7 +82,7 @@ export interface Answers {
   readonly stepDownStream: object;
   readonly stepDownMeta: object;
   readonly pauseConsumer: object;
-  readonly resetConsumer: { readonly reset_seq: number };
+  readonly resetConsumer: Edited & { readonly reset_seq: number };
   readonly mqttSessions: MqttSessionPage;
   readonly mqttSession: MqttSessionInfo;
   readonly deleteMqttSession: object;
@@ -96,7 +96,12 @@ export interface Rights {
   readonly deny: readonly string[];
 }
 
-export interface Saved {
+export interface Edited {
+  /** If the edit may have removed messages: a sentence on what the stream held and holds. */
+  readonly outcome?: string | undefined;
+}
+
+export interface Saved extends Edited {
   /** False if the stream or consumer had this configuration already. */
   readonly isChanged: boolean;
   /** How the result differs from what the user asked for, as a sentence that begins in lower case. */
@@ -261,11 +266,16 @@ export interface StreamInfo {
       readonly max_msg_size?: number;
       readonly max_bytes?: number;
     };
-  readonly state: StreamContent & { readonly last_seq: number; readonly last_ts: string };
+  readonly state: StreamFacts['state'] & {
+    readonly num_subjects?: number;
+    readonly consumer_count: number;
+    readonly last_seq: number;
+    readonly last_ts: string;
+  };
 }
 
 /** The fields of `CONSUMER.INFO` that the console reads. */
-export interface ConsumerInfoJson {
+export interface ConsumerInfoJson extends ConsumerFacts {
   readonly created: string;
   readonly config: Config & {
     readonly ack_policy?: string;
@@ -280,7 +290,7 @@ export interface ConsumerInfoJson {
   readonly num_waiting?: number;
   readonly push_bound?: boolean;
   readonly delivered: { readonly consumer_seq: number; readonly last_active?: string };
-  readonly ack_floor: { readonly last_active?: string };
+  readonly ack_floor: { readonly stream_seq: number; readonly last_active?: string };
   readonly millrace?: {
     readonly num_delayed?: number;
     readonly num_timed_out_in_buffer?: number;

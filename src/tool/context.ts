@@ -178,12 +178,6 @@ export class Context {
     if (answer === undefined || !/^y(es)?$/i.test(answer)) throw new ToolError('not done');
   }
 
-  /** Like `confirm`, but a script only gets the warning, and continues. */
-  async caution(warning: string, force: boolean): Promise<void> {
-    if (force || this.#canAsk()) await this.confirm(`${warning} Continue?`, force);
-    else this.note(warning);
-  }
-
   #canAsk(): boolean {
     const { stdin, stderr } = this.io;
     return stdin.isTTY && stderr.isTTY;

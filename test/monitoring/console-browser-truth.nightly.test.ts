@@ -17,19 +17,19 @@ scene('an edit that removes messages or subjects warns first', async ({ page, js
   await answer(page, 'Save', { Subjects: '' });
   await warns(page, 'SHRINK will no longer store shrink.>');
   await answer(page, 'Save', { Subjects: 'shrink.>', 'Maximum age': '100ms' });
-  await warns(page, 'max_age will remove messages');
+  await warns(page, 'keeps messages only for 100ms');
   await page.getByLabel('Retention').selectOption('interest');
   await answer(page, 'Save', { 'Maximum age': '' });
-  await warns(page, 'will remove all of 5 messages');
+  await warns(page, 'only the messages that a consumer needs; it has 5 messages now');
   await answer(page, 'Save');
   await page.getByLabel('Do it anyway').check();
   // The consent ends with the next change of a field.
   await page.getByLabel('Retention').selectOption('limits');
   await answer(page, 'Save', { 'Maximum messages': '2' });
-  await warns(page, 'the oldest 3 of 5 messages');
+  await warns(page, 'only the newest 2 messages; it has 5 messages now');
   assert.equal(await messages(), 5);
   await insist(page, 'Save');
-  await sees(page, 'SHRINK is changed');
+  await sees(page, 'SHRINK is changed. SHRINK held 5 messages and holds 2.');
   assert.equal(await messages(), 2);
 });
 
@@ -40,7 +40,7 @@ scene('a reset beyond the last message, and a narrower filter, warn first', asyn
   await visit('consumers/$G/SKIP/w');
   await openDialog(page, page, 'Edit …');
   await answer(page, 'Save', { 'Filter subject': 'skip.b' });
-  await warns(page, 'only the former filter matched');
+  await warns(page, 'outside the new filter only if another consumer needs them');
   await insist(page, 'Save');
   await waitFor('the removal', async () => (await jsm.streams.info('SKIP')).state.messages === 0);
   await js.publish('skip.b');

@@ -257,10 +257,3 @@ test('a stream that is restored from increments takes nothing twice from its sou
   await stage.publish('FROM', 'c');
   await holds('3:c');
 });
-
-test('an edit warns that interest retention removes messages, but does not stop a script', async () => {
-  await stage.add('S', 'a');
-  const { code, stderr } = await stage.run('stream edit S --retention interest');
-  assert.equal(code, 0);
-  assert.match(stderr, /Messages that no consumer needs are removed/);
-});

@@ -219,12 +219,6 @@ describe('confirmation of changes that can not be undone', () => {
     await assert.rejects(context(false, 'y\n').confirm('Sure?', false), /without --force/);
     await context(false, '').confirm('Sure?', true);
   });
-
-  test('a caution asks only on a terminal', async () => {
-    await assert.rejects(context(true, 'n\n').caution('Mind.', false), /^ToolError: not done$/);
-    await context(true, 'n\n').caution('Mind.', true);
-    await context(false, 'n\n').caution('Mind.', false);
-  });
 });
 
 test('placeholders are replaced, and unknown ones are refused', () => {

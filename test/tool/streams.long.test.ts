@@ -105,17 +105,21 @@ describe('streams', () => {
     });
   });
 
-  test('edit says what a lower limit removes, also in a dry run and with --force', async () => {
+  test('edit says what a lower limit keeps, also in a dry run and with --force', async () => {
     await withStream([], async (stream) => {
       const edit = (words: string): Promise<string> => millrace.output(['stream', 'edit', stream, ...words.split(' ')]);
       await millrace.output(['pub', `${stream}.a`, 'x', '--count', '5', '--jetstream']);
-      const fitting = '--max-msgs 5 --max-bytes 1MiB --max-age 1h --max-msgs-per-subject 5';
-      assert.doesNotMatch(await edit(`${fitting} --dry-run`), /remove/);
-      assert.match(await edit('--max-bytes 50 --dry-run'), /max_bytes will remove the oldest messages, at least/);
-      assert.match(await edit('--max-age 1ms --dry-run'), /max_age will remove messages/);
-      assert.match(await edit('--max-msgs-per-subject 4 --dry-run'), /any subject that has more than 4/);
-      assert.match(await edit('--max-msgs 2 --dry-run'), /will remove the oldest 3 of 5 messages/);
-      assert.match(await edit('--max-msgs 2 --force'), /will remove the oldest 3 of 5 messages/);
+      assert.doesNotMatch(await edit('--max-msgs 2 --discard new --dry-run'), /keeps/);
+      assert.match(await edit('--max-bytes 50 --dry-run'), /keeps only the newest 50 B; it has \d+ B now/);
+      assert.match(
+        await edit('--max-age 1h --dry-run'),
+        /keeps messages only for 1h; it has 5 messages now, the oldest/,
+      );
+      assert.match(await edit('--max-msgs-per-subject 4 --dry-run'), /the newest 4 messages of each subject/);
+      assert.match(
+        await edit('--max-msgs 2 --force'),
+        /the newest 2 messages; it has 5 .*held 5 messages and holds 2\.\n$/s,
+      );
     });
   });
 

@@ -29,7 +29,7 @@ export function streamInfoJson(
   state = local.stream.state(),
 ): object {
   const { stream } = local;
-  const { dropped } = stream;
+  const { dropped, isRemoving } = stream;
   return {
     config: streamConfigJson(stream.config, dynamicMetadata(streamSettingsOf(stream.config), backend.serverVersion)),
     created: formatRfc3339(assignment.createdUs),
@@ -37,7 +37,10 @@ export function streamInfoJson(
     domain: backend.domain || undefined,
     cluster: clusterInfoJson(backend, assignment, { status: stream.status, leaderSinceUs: local.leaderSinceUs }),
     ...originsJson(local),
-    millrace: dropped && { dropped: droppedJson(dropped) },
+    millrace:
+      dropped || isRemoving
+        ? { dropped: dropped && droppedJson(dropped), removing: isRemoving || undefined }
+        : undefined,
     ts: formatRfc3339(backend.runtime.wallUs()),
   };
 }

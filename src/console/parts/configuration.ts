@@ -1,5 +1,5 @@
 /** Shows the configuration of a stream or consumer as a list, and edits it in a dialog. */
-import type { Config, Saved } from '../shapes.ts';
+import type { Config, Edited, Saved } from '../shapes.ts';
 import { element, factItems, input, labelled, messageOf, type ShownFact } from './elements.ts';
 import { askAndAct, type Needs } from './server.ts';
 import { formatDuration, readSetting, writeSetting, type Setting } from './settings.ts';
@@ -30,9 +30,17 @@ function written(name: string, value: unknown): string | undefined {
 }
 
 /** Returns the notice for a stream or consumer that was saved. */
-export function savedText(name: string, { isChanged, remark }: Saved, done: 'created' | 'changed'): string {
+export function savedText(name: string, saved: Saved, done: 'created' | 'changed'): string {
+  const { isChanged, remark } = saved;
   const unchanged = done === 'created' ? 'exists already, with this configuration' : 'stays as it was';
-  return `${name} ${isChanged ? `is ${done}` : unchanged}${remark === undefined ? '' : `: ${remark}`}`;
+  return withOutcome(
+    `${name} ${isChanged ? `is ${done}` : unchanged}${remark === undefined ? '' : `: ${remark}`}`,
+    saved,
+  );
+}
+
+export function withOutcome(done: string, { outcome }: Edited): string {
+  return outcome === undefined ? done : `${done.replace(/\.$/, '')}. ${outcome}`;
 }
 
 export interface Editing {

@@ -1,10 +1,12 @@
 /** The commands that create, change and delete consumers. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { overriddenAckWait } from '../../base/config/edit-effects.ts';
+import type { ConsumerFacts } from '../../base/config/edit-facts.ts';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
+import { askIfAllowed, sayWhatStays, withConsent } from '../edit-consent.ts';
 import { flag, nameArgument, optional, text } from '../parameters/index.ts';
 import { FORCE, NAME as STREAM } from '../streams/configure.ts';
 import { checkSwitchedOff } from '../streams/settings.ts';
@@ -19,6 +21,12 @@ export const NAME = nameArgument('CONSUMER', 'Name of the consumer');
 
 export async function consumerInfo(api: ApiClient, stream: string, consumer: string): Promise<ConsumerInfo> {
   return api.request<ConsumerInfo>(`CONSUMER.INFO.${stream}.${consumer}`);
+}
+
+/** A user may reset or delete a consumer without the permission to see it. It then counts as having finished nothing. */
+export async function consumerFacts(context: Context, stream: string, consumer: string): Promise<ConsumerFacts> {
+  const unseen = { name: consumer, config: {}, ack_floor: { stream_seq: 0 }, num_redelivered: 0 };
+  return (await askIfAllowed<ConsumerInfo>(context, `CONSUMER.INFO.${stream}.${consumer}`)) ?? unseen;
 }
 
 export const ADD = command({
@@ -98,31 +106,37 @@ export const COPY = command({
 
 export const EDIT = command({
   summary: 'Change a consumer',
-  details: 'Options that are not given keep their values.',
+  details: 'Options that are not given keep their values. Asks for confirmation if the change may remove messages.',
   parameters: {
     stream: STREAM,
     consumer: NAME,
     ...CONSUMER_CONFIG_OPTIONS,
+    force: FORCE,
     dryRun: flag('Only print the changes'),
   },
   examples: ['consumer edit ORDERS worker --ack-wait 2m --max-ack-pending 5000'],
   run: async (input, context) => {
     const { stream, consumer } = input;
     const api = await context.api();
-    const { config: before } = await consumerInfo(api, stream, consumer);
+    const present = await consumerInfo(api, stream, consumer);
+    const before = present.config;
     const config = await changedConfig(before, input, before.metadata);
     const firstBackoff = config.backoff?.[0];
     const changes = differences(before, firstBackoff === undefined ? config : { ...config, ack_wait: firstBackoff });
     await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
     warnAboutAckWait(context, before, config);
+    const plan = { stream, edit: { kind: 'consumer', consumer: present, config }, force: input.force } as const;
     if (input.dryRun) {
+      await sayWhatStays(context, plan);
       if (context.output.json) await context.output.document(config, String);
       return;
     }
     const body = { stream_name: stream, config, action: 'update', ...(input.pedantic && { pedantic: true }) };
-    const info = await api.request<ConsumerInfo>(`CONSUMER.CREATE.${stream}.${consumer}`, body);
-    await context.output.document(info, () => consumerText(info, context.output));
-    await warnAboutJobs(context, info);
+    await withConsent(context, plan, async () => {
+      const info = await api.request<ConsumerInfo>(`CONSUMER.CREATE.${stream}.${consumer}`, body);
+      await context.output.document(info, () => consumerText(info, context.output));
+      await warnAboutJobs(context, info);
+    });
   },
 });
 
@@ -132,8 +146,12 @@ export const RM = command({
   examples: ['consumer rm ORDERS worker --force'],
   run: async ({ stream, consumer, force }, context) => {
     const api = await context.api();
-    await context.confirm(`Delete ${consumer} of ${stream} and its position?`, force);
-    const answer = await api.request<object>(`CONSUMER.DELETE.${stream}.${consumer}`);
-    await context.output.document(answer, () => `Deleted ${consumer} of ${stream}.\n`);
+    const present = await consumerFacts(context, stream, consumer);
+    const edit = { kind: 'deletion', consumer: present } as const;
+    const question = `Delete ${consumer} of ${stream} and its position?`;
+    await withConsent(context, { stream, edit, force, question }, async () => {
+      const answer = await api.request<object>(`CONSUMER.DELETE.${stream}.${consumer}`);
+      await context.output.document(answer, () => `Deleted ${consumer} of ${stream}.\n`);
+    });
   },
 });

@@ -1,10 +1,11 @@
 /** The commands that pause, resume, unpin and reset a consumer, and move its leader. */
 import type { ConsumerInfo } from '@nats-io/jetstream';
 import { command, group } from '../command.ts';
+import { withConsent } from '../edit-consent.ts';
 import { argument, numberArgument, optional } from '../parameters/index.ts';
 import { PREFERENCE, STEP_DOWN_ALIASES, stepDownBody } from '../streams/leader-preference.ts';
 import { formatTime, parseFutureTime } from '../units.ts';
-import { NAME, STREAM } from './configure.ts';
+import { FORCE, NAME, STREAM, consumerFacts } from './configure.ts';
 import { consumerText } from './info-text.ts';
 
 export const PAUSE = command({
@@ -43,12 +44,22 @@ export const UNPIN = command({
 
 export const RESET = command({
   summary: 'Reset a consumer to its last acknowledged message, or to a sequence',
-  parameters: { stream: STREAM, consumer: NAME, seq: optional(numberArgument('SEQ', 'Sequence of the next message')) },
+  details: 'Asks for confirmation if the stream may remove the messages that the consumer skips.',
+  parameters: {
+    stream: STREAM,
+    consumer: NAME,
+    seq: optional(numberArgument('SEQ', 'Sequence of the next message')),
+    force: FORCE,
+  },
   examples: ['consumer reset ORDERS worker 1'],
-  run: async ({ stream, consumer, seq }, context) => {
+  run: async ({ stream, consumer, seq, force }, context) => {
     const body = seq === undefined ? undefined : { seq };
-    const info = await (await context.api()).request<ConsumerInfo>(`CONSUMER.RESET.${stream}.${consumer}`, body);
-    await context.output.document(info, () => consumerText(info, context.output));
+    const present = await consumerFacts(context, stream, consumer);
+    const edit = { kind: 'reset', consumer: present, seq: seq ?? 0 } as const;
+    await withConsent(context, { stream, edit, force }, async () => {
+      const info = await (await context.api()).request<ConsumerInfo>(`CONSUMER.RESET.${stream}.${consumer}`, body);
+      await context.output.document(info, () => consumerText(info, context.output));
+    });
   },
 });
 

@@ -2,6 +2,7 @@
 import type { ConsumerInfo, StreamInfo } from '@nats-io/jetstream';
 import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
+import { visibleStream } from '../edit-consent.ts';
 import { settingInForce } from '../streams/settings.ts';
 import { activeIn } from '../../base/api/setting-keys.ts';
 import { expiryWarning } from './dropped.ts';
@@ -28,12 +29,6 @@ export async function warnAboutJobs(context: Context, { config, stream_name: nam
   if (await lacksStream(await context.api(), prefix)) {
     warn(`no stream takes the dead letters. Add one with --subjects "${prefix}.>" --accept-dead-letters.`);
   }
-}
-
-/** A user who may not ask for the stream has still changed the consumer, and gets no warning. */
-async function visibleStream(context: Context, name: string): Promise<StreamInfo | undefined> {
-  context.ignoreComplaints(`STREAM.INFO.${name}`);
-  return (await context.api()).request<StreamInfo>(`STREAM.INFO.${name}`).catch(() => undefined);
 }
 
 async function lacksStream(api: ApiClient, prefix: string): Promise<boolean> {

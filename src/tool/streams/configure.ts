@@ -1,11 +1,11 @@
 /** The commands that create and change streams. */
 import type { StreamInfo } from '@nats-io/jetstream';
-import { loweredLimits, removalsBy } from '../../base/config/edit-effects.ts';
 import { command } from '../command.ts';
 import { differences, differencesText, writeConfigFile } from '../config-file.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
 import { fullQueueWarning } from '../consumers/dropped.ts';
 import type { Context } from '../context.ts';
+import { sayWhatStays, withConsent } from '../edit-consent.ts';
 import { apiCode, STREAM_NOT_FOUND, UsageError } from '../failure.ts';
 import { flag, nameArgument, numberArgument, optional, text } from '../parameters/index.ts';
 import { checkSwitchedOff } from './settings.ts';
@@ -106,24 +106,24 @@ interface EditOptions {
 /** Prints the changes, asks for confirmation if they may remove messages, and updates the stream. Also for buckets. */
 export async function editStream(
   context: Context,
-  { config: before, state }: StreamInfo,
+  info: StreamInfo,
   after: StreamDocument,
   { dryRun, force, pedantic = false, text }: EditOptions,
 ): Promise<void> {
+  const before = info.config;
   const changes = differences(before, after);
   await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
-  const lowered = loweredLimits(before, after);
-  for (const removal of removalsBy(before, after, state, Date.now())) await context.output.say(`${removal.text}\n`);
+  const plan = { stream: before.name, edit: { kind: 'stream', config: after }, info, force } as const;
   if (dryRun) {
+    await sayWhatStays(context, plan);
     if (context.output.json) await context.output.document(after, String);
     return;
   }
-  if (lowered.length > 0) await context.confirm('Messages beyond the new limits are removed. Continue?', force);
-  if (after.retention === 'interest' && before.retention !== 'interest')
-    await context.caution('Messages that no consumer needs are removed.', force);
-  const info = await update(context, after, pedantic);
-  await context.output.document(info, () => text(info));
-  if (fullQueueWarning(before) === undefined) warnIfItDrops(context, info);
+  await withConsent(context, plan, async () => {
+    const saved = await update(context, after, pedantic);
+    await context.output.document(saved, () => text(saved));
+    if (fullQueueWarning(before) === undefined) warnIfItDrops(context, saved);
+  });
 }
 
 function warnIfItDrops(context: Context, { config }: StreamInfo): void {

@@ -44,7 +44,7 @@ class Later {
 }
 
 rule(ReplicatedState, {
-  without: 'expiries appliedIndex entryLevel lastFork lastMsgId #hashed',
+  without: 'expiries appliedIndex entryLevel lastFork dropped lastMsgId #hashed',
   content: ({ lastMsgId, lastMsgIdBytes }) => lastMsgId.toString('latin1', 0, lastMsgIdBytes),
 });
 rule(MessageStore, {

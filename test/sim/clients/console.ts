@@ -6,14 +6,29 @@ import type { Identity } from '../../../src/server/index.ts';
 import type { ServerNode } from '../server-node.ts';
 import type { World } from '../world.ts';
 
-/** Resolves with the HTTP status. `identity`: the user who has logged in. */
+/** `identity`: the user who has logged in. */
+interface Visitor {
+  readonly node: ServerNode;
+  readonly identity: Identity;
+}
+
+/** Resolves with the HTTP status. */
 export async function press(
   world: World,
-  { node, identity }: { readonly node: ServerNode; readonly identity: Identity },
+  visitor: Visitor,
   action: string,
   input: object,
 ): Promise<number | undefined> {
-  const answer = await consoleOf(world, node, identity).answer({
+  return (await answerTo(world, visitor, action, input))?.status;
+}
+
+export function answerTo(
+  world: World,
+  { node, identity }: Visitor,
+  action: string,
+  input: object,
+): ReturnType<Console['answer']> {
+  return consoleOf(world, node, identity).answer({
     method: 'POST',
     path: `/console/do/${action}`,
     parameters: new URLSearchParams(),
@@ -21,7 +36,6 @@ export async function press(
     remoteAddress: node.host,
     body: () => Promise.resolve(Buffer.from(JSON.stringify(input))),
   });
-  return answer?.status;
 }
 
 function consoleOf(world: World, { server }: ServerNode, identity: Identity): Console {

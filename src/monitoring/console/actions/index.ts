@@ -6,10 +6,10 @@ import { formatCountOf } from '../../../base/text/quantity-text.ts';
 import { sequence, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Gathering } from '../gathering.ts';
-import type { Answers, ConsumerInfoJson } from '../../../console/shapes.ts';
+import type { Answers, ConsumerInfoJson, StreamInfo } from '../../../console/shapes.ts';
 import type { UserSession } from '../user-session.ts';
 import { viewRequest } from '../view-request.ts';
-import { checkConsent } from './consent.ts';
+import { withConsent } from './consent.ts';
 import { findDeadLetterStreams, readDeadLetters, redrive } from './dead-letters.ts';
 import { readKeys, readObjects } from './entries.ts';
 import { filter, name, type ActionInput } from './input.ts';
@@ -68,9 +68,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   saveStream: changing(saveStream),
   saveConsumer: changingConsumer(saveConsumer),
   deleteStream: changing(deleteStream),
-  deleteConsumer: changingConsumer((session, input) =>
-    session.ask(`CONSUMER.DELETE.${name(input, 'stream')}.${name(input, 'consumer')}`),
-  ),
+  deleteConsumer: changing(deleteConsumer),
   retryJob: changing(retryJob),
   terminateJob: changing(terminateJob),
   deleteMessage: changing(deleteMessage),
@@ -148,13 +146,24 @@ async function resetConsumer(session: UserSession, input: ActionInput, { gatheri
   const [consumer, seq] = [`${name(input, 'stream')}.${name(input, 'consumer')}`, sequence(input, 'seq')];
   // A reset of a consumer that doesn't exist gets no answer at all.
   const info = await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${consumer}`);
-  const { config, state } = await presentStream(session, input, gathering);
-  const unfinished = info.num_pending + info.num_ack_pending;
-  if (seq > state.last_seq + (unfinished === 0 ? 1 : 0)) {
-    const later = seq > state.last_seq + 1 ? `, and all new ones before ${seq}` : '';
-    const removal = config.retention === 'interest' ? ' The stream removes those that no other consumer needs.' : '';
-    const warning = `The last message is ${state.last_seq}, so the consumer will skip ${formatCountOf(unfinished, 'unfinished message')}${later}.${removal}`;
-    checkConsent(input, [{ field: 'seq', text: warning }]);
-  }
-  return session.ask(`CONSUMER.RESET.${consumer}`, { seq });
+  const readAgain = (): Promise<StreamInfo> => presentStream(session, input, gathering);
+  const stream = await readAgain();
+  const [lastSeq, unfinished] = [stream.state.last_seq, info.num_pending + info.num_ack_pending];
+  const later = seq > lastSeq + 1 ? `, and all new ones before ${seq}` : '';
+  const warning = `The last message is ${lastSeq}, so the consumer will skip ${formatCountOf(unfinished, 'unfinished message')}${later}.`;
+  const others =
+    seq > lastSeq + (unfinished === 0 ? 1 : 0) ? [{ field: 'skip', text: warning, amount: unfinished }] : [];
+  const plan = { edit: { kind: 'reset', consumer: info, seq }, stream, others, readAgain } as const;
+  const { answer, outcome } = await withConsent(input, plan, () => session.ask(`CONSUMER.RESET.${consumer}`, { seq }));
+  return { ...answer, outcome };
+}
+
+async function deleteConsumer(session: UserSession, input: ActionInput, { gathering }: ActionContext): Promise<object> {
+  const operation = `CONSUMER.DELETE.${name(input, 'stream')}.${name(input, 'consumer')}`;
+  session.checkMayAsk(operation);
+  const { info } = await shownConsumer(session, input, gathering);
+  const readAgain = (): Promise<StreamInfo> => presentStream(session, input, gathering);
+  const plan = { edit: { kind: 'deletion', consumer: info }, stream: await readAgain(), readAgain } as const;
+  const { answer, outcome } = await withConsent(input, plan, () => session.ask(operation));
+  return { ...answer, outcome };
 }

@@ -3,7 +3,7 @@
  * applied to the present one, and not to the one that the dialog began with.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { overriddenAckWait, removalsBy, type Effect } from '../../../base/config/edit-effects.ts';
+import { overriddenAckWait, type Effect } from '../../../base/config/edit-effects.ts';
 import { isSubjectSubset, isValidSubject } from '../../../base/matching/subjects.ts';
 import { isObject } from '../../../base/text/json-fields.ts';
 import type { Config, ConfigEdit, ConsumerInfoJson, Saved, StreamInfo } from '../../../console/shapes.ts';
@@ -11,7 +11,7 @@ import { BadRequest, object, text } from '../../request-fields.ts';
 import { ConsoleError } from '../console-error.ts';
 import type { Gathering } from '../gathering.ts';
 import type { UserSession } from '../user-session.ts';
-import { checkConsent } from './consent.ts';
+import { withConsent } from './consent.ts';
 import { name, type ActionInput } from './input.ts';
 import { presentRow, presentStream } from './shown.ts';
 
@@ -32,9 +32,10 @@ export async function saveStream(
     return { isChanged: existing === undefined };
   }
   const edits = editsIn(input);
-  const { config: before, state } = await session.ask<StreamInfo>(`STREAM.INFO.${stream}`);
+  const readAgain = (): Promise<StreamInfo> => session.ask(`STREAM.INFO.${stream}`);
+  const present = await readAgain();
+  const before = present.config;
   const config = withEdits(before, edits);
-  checkConsent(input, [...removalsBy(before, config, state, Date.now()), ...otherLosses(before, config)]);
   const maxAge = Number(config['max_age']);
   // The window can't be longer than the age, and the dialog has no field for it.
   const isWindowShortened =
@@ -42,8 +43,17 @@ export async function saveStream(
     Number(config['duplicate_window']) > maxAge &&
     edits.every(({ field }) => field !== 'duplicate_window');
   const wanted = isWindowShortened ? { ...config, duplicate_window: maxAge } : config;
-  const saved = await session.ask<StreamInfo>(`STREAM.UPDATE.${stream}`, wanted);
+  const plan = {
+    edit: { kind: 'stream', config },
+    stream: present,
+    others: otherLosses(before, config),
+    readAgain,
+  } as const;
+  const { answer: saved, outcome } = await withConsent(input, plan, () =>
+    session.ask<StreamInfo>(`STREAM.UPDATE.${stream}`, wanted),
+  );
   return {
+    outcome,
     isChanged: !isDeepStrictEqual(saved.config, before),
     remark: isWindowShortened ? 'its duplicate window is shortened to the maximum age.' : undefined,
   };
@@ -72,29 +82,23 @@ export async function saveConsumer(
   const [stream, consumer, isNew] = [name(input, 'stream'), name(input, 'consumer'), input['isNew'] === true];
   const before = isNew ? undefined : await session.ask<ConsumerInfoJson>(`CONSUMER.INFO.${stream}.${consumer}`);
   const config = before === undefined ? object(input, 'config') : withEdits(before.config, editsIn(input));
-  if (before !== undefined && before.num_pending + before.num_ack_pending > 0 && narrowsFilter(before.config, config)) {
-    const { retention } = (await presentStream(session, input, gathering)).config;
-    const warning = `${stream} has interest retention, so it may remove the messages that only the former filter matched.`;
-    if (retention === 'interest') checkConsent(input, [{ field: 'filter', text: warning }]);
-  }
   // Client libraries put a single filter into the subject, and permissions may rely on that.
   const filter = text(config, 'filter_subject');
   const operation = `CONSUMER.CREATE.${stream}.${consumer}${isValidSubject(filter) ? `.${filter}` : ''}`;
   const existing = isNew ? await presentRow('consumer', session, input, gathering) : undefined;
   const body = { stream_name: stream, config, action: isNew ? 'create' : 'update' };
-  const saved = await session.ask<ConsumerInfoJson>(operation, body);
+  const save = (): Promise<ConsumerInfoJson> => session.ask(operation, body);
+  const readAgain = (): Promise<StreamInfo> => presentStream(session, input, gathering);
+  const edit = before && ({ kind: 'consumer', consumer: before, config } as const);
+  const { answer: saved, outcome } =
+    edit === undefined
+      ? { answer: await save() }
+      : await withConsent(input, { edit, stream: await readAgain(), readAgain }, save);
   return {
+    outcome,
     isChanged: before === undefined ? existing === undefined : !isDeepStrictEqual(saved.config, before.config),
     remark: overriddenAckWait(before?.config ?? {}, config),
   };
-}
-
-function narrowsFilter(before: Config, after: Config): boolean {
-  const filtersOf = (config: Config): string[] => {
-    const filters = textsIn([config['filter_subject'], config['filter_subjects']].flat());
-    return filters.length === 0 ? ['>'] : filters;
-  };
-  return filtersOf(before).some((former) => !filtersOf(after).some((filter) => isSubjectSubset(former, filter)));
 }
 
 function textsIn(list: unknown): string[] {
