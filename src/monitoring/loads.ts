@@ -174,6 +174,8 @@ export interface InspectedConsumer extends ConsumerInspection {
 export interface FollowerLoad {
   readonly name: string;
   readonly isOffline: boolean;
+  /** True if its node has stopped answering, which happens seconds before its link counts as broken. */
+  readonly isSilent?: boolean;
   /** Whether it has all entries except the very latest. */
   readonly keepsUp: boolean;
   /** Number of entries that it lacks. */

@@ -1,4 +1,5 @@
 /** Collects the figures of loads.ts from the front end, the cluster and JetStream of this node. */
+import { FAILOVER_MS } from '../base/time-limits.ts';
 import { describeCopy } from '../base/api/copy-progress.ts';
 import { subjectsCollide } from '../base/matching/subjects.ts';
 import { consumerGroupName } from '../api/index.ts';
@@ -253,9 +254,10 @@ function inspected(
 }
 
 function followerLoads(cluster: ClusterNode, { peers }: GroupStatus): FollowerLoad[] {
-  return peers.map(({ node, keepsUp, lag, matchIndex, copy }) => ({
+  return peers.map(({ node, keepsUp, lag, matchIndex, copy, silentForMs = 0 }) => ({
     name: node,
     isOffline: !cluster.isUp(node),
+    isSilent: silentForMs > FAILOVER_MS && !cluster.isResponsive(node),
     keepsUp,
     lag,
     isLagUnknown: matchIndex === 0,

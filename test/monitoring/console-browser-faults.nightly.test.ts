@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { connectAsync } from 'mqtt';
 import { connect, RetentionPolicy, type JetStreamClient, type JetStreamManager, type NatsConnection } from 'nats';
 import type { Page } from 'playwright-core';
+import type { StreamRow, View } from '../../src/console/shapes.ts';
 import { needsChromium } from '../harness/browser.ts';
 import { PATIENT } from '../harness/patience.ts';
 import { startServers, type ServerOptions, type Servers } from '../harness/server-process.ts';
@@ -102,15 +103,57 @@ drill('what only dead servers know is shown as unknown', { nodes: 3 }, async (d)
 async function checkNothingDenied({ page, visit }: Drill, stream: string): Promise<void> {
   const denials = /No streams|No consumers|None found|no such|No keys|No messages|0 B|0 of 0|Unprocessed 0/;
   const lists = ['cluster', 'streams', 'consumers', 'buckets', 'objects', 'connections'];
-  const items = [`streams/$G/${stream}`, `consumers/$G/${stream}/w`, `messages/$G/${stream}`, 'buckets/$G/stock'];
+  const items = [
+    `streams/$G/${stream}`,
+    `consumers/$G/${stream}/w`,
+    `messages/$G/${stream}`,
+    'buckets/$G/stock',
+    'connections/n2/1/',
+  ];
   for (const path of [...lists, ...items]) {
     const former = await page.locator('main > div').elementHandle();
     await visit(path);
     await former.waitForElementState('hidden');
-    await sees(page.getByRole('main'), /not up to date with the cluster|no leader/);
+    await sees(
+      page.getByRole('main'),
+      /not up to date with the cluster|no leader|n2 (may be out of reach|does not answer)/,
+    );
     assert.doesNotMatch(await page.getByRole('main').innerText(), denials, path);
   }
 }
+
+drill(
+  "a frozen server's streams are neither healthy nor missing, from the first answer on",
+  { nodes: 3 },
+  async (d) => {
+    const { page, servers, js, jsm, visit } = d;
+    await (await js.views.kv('stock', { replicas: 3 })).put('apples', 'three');
+    const victim = await leadElsewhere(d, 'KV_stock');
+    const streams = ['KV_stock'];
+    // One stream that only the victim has, and one of which it is a follower.
+    for (const replicas of [1, 3]) {
+      for (let i = 0; ; i++) {
+        const { config, cluster } = await jsm.streams.add({ name: `KV_r${replicas}_${i}`, num_replicas: replicas });
+        if ((cluster?.leader === victim) !== (replicas === 1)) continue;
+        streams.push(config.name);
+        break;
+      }
+    }
+    await visit(`buckets/$G/${streams[1]!.slice('KV_'.length)}`);
+    await sees(page, 'Live, 0 keys');
+    process.kill(servers.byName(victim).pid!, 'SIGSTOP');
+    // These requests differ from the page's, whose answers the server reuses for a moment.
+    const views = streams.map((stream) =>
+      servers.first.document<View<StreamRow>>(`/console/data/streams?stream=${stream}`),
+    );
+    for (const { rows } of await Promise.all(views)) {
+      assert.equal(rows.length, 1);
+      assert.match(rows[0]!.conditions.map(({ label }) => label).join(), /does not answer|offline|no leader/);
+    }
+    await sees(page.locator('.heading'), /leader does not answer|no leader/);
+    await sees(page, /May be out of date|Not up to date/);
+  },
+);
 
 drill('a device on a dead server is not shown as connected', { nodes: 3, mqtt: '' }, async (d) => {
   const { page, servers, visit } = d;
@@ -124,6 +167,9 @@ drill('a device on a dead server is not shown as connected', { nodes: 3, mqtt: '
     await page.getByRole('row', { name: /lamp unknown: n3 does not answer/ }).waitFor();
     await victim.kill('SIGKILL');
     await page.getByRole('row', { name: /lamp absent/ }).waitFor();
+    await servers.byName('n2').kill('SIGKILL');
+    await sees(page, 'Unknown for now');
+    assert.equal(await page.getByRole('row').count(), 0);
   } finally {
     await lamp.endAsync(true);
   }

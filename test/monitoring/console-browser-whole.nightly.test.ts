@@ -68,6 +68,29 @@ scene('a put or a publish replaces a value that the user has not seen only after
   assert.equal(String(await valueOf(bucket, 'theme')), 'blue');
 });
 
+scene("each page of a mirror that has stopped says so, and doesn't call its list live", async (s) => {
+  const { page, js, jsm, visit } = s;
+  const [bucket, store] = [await js.views.kv('origin'), await js.views.os('origin')];
+  await bucket.put('theme', 'light');
+  await store.putBlob({ name: 'light' }, Buffer.from('x'));
+  for (const kind of ['KV', 'OBJ'])
+    await jsm.streams.add({ name: `${kind}_stale`, mirror: { name: `${kind}_origin` } });
+  const paths = ['buckets/$G/stale', 'objects/$G/stale', 'messages/$G/KV_stale'];
+  const checkPages = async (state: RegExp, status: string): Promise<void> => {
+    for (const path of paths) {
+      await visit(path);
+      await page.reload();
+      await item(page, 'light').waitFor();
+      await sees(page.locator('.heading'), state);
+      await sees(page, status);
+    }
+  };
+  await checkPages(/healthy/, 'Live, ');
+  await Promise.all([bucket.destroy(), store.destroy()]);
+  await Promise.all([js.views.kv('origin'), js.views.os('origin')]);
+  await checkPages(/mirror \w+_origin (stopped|fails)/, 'May be out of date, ');
+});
+
 scene('keys say that they are loading, and a put keeps the pages that were loaded', async ({ page, js, visit }) => {
   const bucket = await js.views.kv('paged');
   await Promise.all(Array.from({ length: 120 }, (_, i) => bucket.put(`key.${100 + i}`, 'old')));
@@ -154,6 +177,27 @@ scene("a consumer's form shows and edits one filter, several or none", async ({ 
     const { config } = await jsm.consumers.info('FILTERED', 'w');
     assert.deepEqual([config.filter_subject, config.filter_subjects], [one, several]);
     shown = typed;
+  }
+});
+
+scene('a client that sends few but large messages is found by its rate of bytes', async ({ page, client }) => {
+  const login = { servers: client.getServer(), user: 'ops', pass: 'secret' };
+  const [bulky, chatty] = await Promise.all([
+    connect({ ...login, name: 'bulky' }),
+    connect({ ...login, name: 'chatty' }),
+  ]);
+  const ticking = setInterval(() => {
+    bulky.publish('noise', Buffer.alloc(20_000));
+    for (let i = 0; i < 10; i++) chatty.publish('noise', 'x');
+  }, 100);
+  try {
+    await button(page, 'Bytes in').click();
+    await page.locator('tbody tr:first-child', { hasText: /^bulky.*KiB\/s/ }).waitFor();
+    await follow(page, 'bulky');
+    await page.locator('dt:text-is("Bytes in") + dd', { hasText: 'KiB/s' }).waitFor();
+  } finally {
+    clearInterval(ticking);
+    await Promise.all([bulky.close(), chatty.close()]);
   }
 });
 

@@ -251,6 +251,18 @@ test('each server reports the streams that it leads, and the asked one fills in 
   });
 });
 
+test('a stream that its new leader has not reported is still found by its name', async () => {
+  const from = sources(loads({ streams: () => [streamLoad('MOVED', { leader: 'n2', replica: undefined })] }));
+  const peers: ConsolePeers = {
+    nodes: () => ['n1', 'n2'].map((name) => ({ name, version: '0.1.0', isUp: true })),
+    ask: () => Promise.resolve(Buffer.from(JSON.stringify({ rows: [], total: 0 }))),
+  };
+  await withConsole({ from, peers }, async ({ get }) => {
+    const { rows, silent } = (await (await get('/console/data/streams?stream=MOVED')).json()) as View<StreamRow>;
+    assert.deepEqual([rows.map(({ name }) => name), silent], [['MOVED'], []]);
+  });
+});
+
 test('the consumers of a stream without a leader stay in the list', async () => {
   const replica = replicaLoad({ role: 'follower', recordedConsumers: () => [consumerLoad('stuck')] });
   const from = sources(loads({ streams: () => [streamLoad('JOBS', { leader: undefined, replica })] }));

@@ -37,6 +37,7 @@ export const CONDITIONS = {
     no_leader: ['bad', 'no leader', 'The stream has stopped until a majority of its replicas is back. Start their servers, and run `server rescue` only if their disks are lost.'],
     leader_silent: ['bad', 'leader does not answer', 'Its node is frozen, overloaded or cut off. Check that node.'],
     replica_offline: ['warn', '{node} offline', 'Start that node before another one fails.'],
+    replica_silent: ['warn', '{node} does not answer', 'That node is frozen, overloaded or cut off. Check it before another one fails.'],
     replica_behind: ['warn', '{node} {state}', 'The replica is catching up. If it gets no closer, check its disk and its link.'],
     mirror_stopped: ['bad', '{origin} stopped', '{error}The mirror may have the only copy of what its origin lost, so save that before you create it again.'],
     origin_failing: ['bad', '{origin} fails', '{error}Check that the origin of the mirror or source exists, and can be reached.'],

@@ -38,6 +38,8 @@ export function connectionsPage(): Page {
       { title: 'Server', sort: 'node', cell: ({ node }) => node },
       { title: 'In', kind: 'number', sort: 'inRate', cell: ({ inRate }) => perSecond(inRate) },
       { title: 'Out', kind: 'number', sort: 'outRate', cell: ({ outRate }) => perSecond(outRate) },
+      { title: 'Bytes in', kind: 'number', sort: 'inByteRate', cell: (row) => perSecond(row.inByteRate, bytes) },
+      { title: 'Bytes out', kind: 'number', sort: 'outByteRate', cell: (row) => perSecond(row.outByteRate, bytes) },
       {
         title: 'Pending bytes',
         kind: 'number',
@@ -81,14 +83,16 @@ export function connectionPage(name: Readonly<Record<'node' | 'id', string>>, li
     title: `Connection ${name.id}`,
     element: element('div', {}, head, content),
     async refresh() {
-      const {
-        rows: [found],
-        silent,
-      } = await view('connection', name);
+      const { rows, silent, isListInDoubt } = await view('connection', name);
+      const [found] = rows;
       serverId ||= found?.serverId ?? '';
       const hasRestarted = found !== undefined && found.serverId !== serverId;
       const row = hasRestarted ? undefined : found;
-      const absence = silent.includes(name.node) ? 'does not answer' : 'reports no such connection';
+      const absence = silent.includes(name.node)
+        ? 'does not answer'
+        : isListInDoubt
+          ? 'may be out of reach'
+          : 'reports no such connection';
       content.hidden = row === undefined;
       if (row === undefined) {
         update(

@@ -68,11 +68,10 @@ export function mqttSessionsPage(): Page {
     element: element('div', {}, heading(TITLE, []), gate.element),
     async refresh() {
       await gate.refresh(async () => {
-        const page = await request('mqttSessions', {
-          account: loginAccount(),
-          prefix: prefix.value.trim(),
-          offset,
-          limit: ROWS,
+        const asked = { account: loginAccount(), prefix: prefix.value.trim(), offset, limit: ROWS };
+        const page = await request('mqttSessions', asked).catch((error: unknown) => {
+          table.show([], 'Unknown for now');
+          throw error;
         });
         const { sessions } = page;
         ({ total } = page);

@@ -7,6 +7,8 @@ import { act, changeCount } from './server.ts';
 export const PAGE_SIZE = 25;
 /** The server ends a page after a bounded search, even if that found nothing. So many such pages are read in a row. */
 const MAX_EMPTY_PAGES = 4;
+/** The conditions of a stream under which newer messages than its own may exist. */
+const OUTDATING = new Set(['no_leader', 'leader_silent', 'mirror_stopped', 'origin_failing', 'origin_behind']);
 
 export interface MessageListSettings {
   /** Loads the first page, or the one that the former page names as its `next`. */
@@ -36,6 +38,7 @@ export class MessageList {
   #hasFailed = false;
   /** Whether the stream has changed while the list is held. */
   #isBehind = false;
+  #mayBeOutdated = false;
   #changes = changeCount();
   /** Counts the calls of `reset`, after which answers to earlier requests are stale. */
   #resets = 0;
@@ -74,6 +77,7 @@ export class MessageList {
     this.#changes = changeCount();
     const { lastSeq = 0, messages = 0, leader, origins } = stream;
     const [version, resets] = [`${lastSeq} ${messages} ${leader === undefined} ${origins.length}`, this.#resets];
+    this.#mayBeOutdated = stream.conditions.some(({ code }) => OUTDATING.has(code));
     this.#isBehind = version !== this.#version;
     this.#showStatus();
     if ((version === this.#version && !this.#hasFailed) || this.#isHeld()) return;
@@ -164,7 +168,8 @@ export class MessageList {
   readonly #showStatus = (): void => {
     const isHeld = this.#isHeld();
     const paused = `Paused while you read${this.#isBehind ? ', and out of date' : ''}`;
-    const state = isHeld ? paused : 'Live';
+    const following = this.#mayBeOutdated ? 'May be out of date' : 'Live';
+    const state = isHeld ? paused : following;
     const shown = this.#version === undefined ? 'Loading …' : `${state}, ${this.#order()}`;
     update(this.#status, this.#hasFailed ? 'Not up to date' : shown);
     update(this.#end, typeof this.#next === 'number' && `Searched back to sequence ${this.#next + 1}`);

@@ -36,8 +36,9 @@ export function streamConditions({ leader, replica }: StreamLoad, stranded: Stra
   ]);
 }
 
-function followerCondition({ name: node, isOffline, keepsUp, lag, isLagUnknown, copy }: FollowerLoad) {
+function followerCondition({ name: node, isOffline, isSilent, keepsUp, lag, isLagUnknown, copy }: FollowerLoad) {
   if (isOffline) return condition('replica_offline', { node });
+  if (isSilent === true) return condition('replica_silent', { node });
   if (copy !== undefined) return condition('replica_behind', { node, state: copy });
   if (keepsUp) return undefined;
   if (isLagUnknown === true) return condition('replica_behind', { node, state: 'lag unknown' }, 'note');

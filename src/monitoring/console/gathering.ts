@@ -61,11 +61,16 @@ export class Gathering {
   async gather(request: ViewRequest): Promise<GatheredView> {
     const others = this.#peers.nodes().filter(({ name }) => name !== this.#self);
     const body = Buffer.from(JSON.stringify(request));
-    const answers = await Promise.all(others.map(async ({ name, isUp }) => (isUp ? this.#ask(name, body) : undefined)));
-    const covered = new Set([this.#self, ...others.filter((_, i) => answers[i] !== undefined).map(({ name }) => name)]);
-    const own = await this.#views.collect(request, covered);
-    const parts = [own, ...answers.filter((part) => part !== undefined)];
-    const silent = others.filter(({ name }) => !covered.has(name));
+    const asked = others.flatMap(({ name, isUp }) => (isUp ? [name] : []));
+    let answers = await this.#askEach(asked, body);
+    // During the wait for a frozen server, the others have noticed its silence, and taken over its streams.
+    if (answers.size < asked.length) answers = await this.#askEach([...answers.keys()], body);
+    // A stream whose leader has changed since a server answered must not look deleted.
+    const isMissed =
+      request.view === 'streams' && request.stream !== '' && answers.values().every(({ total }) => total === 0);
+    const covered = new Set([this.#self, ...(isMissed ? [] : answers.keys())]);
+    const parts = [await this.#views.collect(request, covered), ...answers.values()];
+    const silent = others.filter(({ name }) => !answers.has(name));
     const absent: Row[] =
       request.view === 'servers'
         ? silent.map(({ name, version, isUp }) => ({
@@ -83,6 +88,12 @@ export class Gathering {
       counts: { stopped: countOf('stopped'), trouble: countOf('trouble'), healthy: countOf('healthy') },
       silent: silent.map(({ name }) => name),
     };
+  }
+
+  /** Resolves with the parts of the servers that have answered. */
+  async #askEach(nodes: readonly string[], body: Buffer): Promise<Map<string, ViewPart>> {
+    const parts = await Promise.all(nodes.map((node) => this.#ask(node, body)));
+    return new Map(nodes.flatMap((node, i) => (parts[i] === undefined ? [] : [[node, parts[i]]])));
   }
 
   async #ask(node: string, body: Buffer): Promise<ViewPart | undefined> {

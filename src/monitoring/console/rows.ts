@@ -9,7 +9,7 @@ import { consumerConditions, nodeConditions, replicaTrouble, streamConditions } 
 import type { ConsumerLoad, StrandedJobs, StreamLoad } from '../loads.ts';
 import type { MonitoringSources } from '../sources.ts';
 import type { Condition, ConnectionRow, ConsumerRow, ReplicaRow, ServerRow, StreamRow } from '../../console/shapes.ts';
-import type { MessageRates } from './connection-rates.ts';
+import type { TrafficRates } from './connection-rates.ts';
 import type { Row } from './view-request.ts';
 import { rankOf, RANKS } from './ranks.ts';
 
@@ -131,7 +131,7 @@ function replicaState(name: string, { leader, replica }: StreamLoad, down: Reado
   const state = follower.keepsUp ? 'current' : lagging;
   return {
     name,
-    state: follower.isOffline ? 'offline' : state,
+    state: follower.isOffline || follower.isSilent === true ? 'offline' : state,
     lag: isUnknown ? 0 : follower.lag,
     ...(follower.copy !== undefined && { copy: follower.copy }),
   };
@@ -162,7 +162,7 @@ export function consumerRow(
   } satisfies ConsumerRow;
 }
 
-export function connectionRow(node: string, connection: ConnectionFacts, rates?: MessageRates): Row {
+export function connectionRow(node: string, connection: ConnectionFacts, rates?: TrafficRates): Row {
   const { cid, account, user, name, lang, version, ip, port, startUs, pendingBytes, subscriptionCount } = connection;
   const { inMsgs, outMsgs, inBytes, outBytes, security, rttUs } = connection;
   const isSlow = pendingBytes >= SLOW_PENDING_BYTES;
