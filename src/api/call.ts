@@ -71,7 +71,7 @@ export type Endpoint =
        * The consumer that the call changes. Such calls take turns in the order of their arrival, because each builds on
        * what the previous one has left. Undefined: the call needs no turn.
        */
-      changedConsumer?(args: readonly string[], body: Buffer): string | undefined;
+      changedConsumer?(call: Call): string | undefined;
       /** True if equal calls can't share a turn, because the second one has another answer. */
       readonly needsOwnTurn?: boolean;
       /** Checks that come before the stream is looked up. */

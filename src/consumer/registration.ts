@@ -68,7 +68,18 @@ export class RegistrationIndex {
     else for (const subject of registration.filter.subjects) this.#filtered.add(subject, registration);
   }
 
-  /** Removes a consumer. Its filter must be the same as when it was added. */
+  /** Gives a consumer another filter. A long list often changes by a few subjects, so the others stay in place. */
+  setFilter(registration: Registration, filter: SubjectFilter | undefined): void {
+    const leaving = new Set(registration.filter?.subjects);
+    for (const subject of filter?.subjects ?? [])
+      if (!leaving.delete(subject)) this.#filtered.add(subject, registration);
+    for (const subject of leaving) this.#filtered.remove(subject, registration);
+    if (filter === undefined) this.#unfiltered.add(registration);
+    else this.#unfiltered.delete(registration);
+    registration.filter = filter;
+  }
+
+  /** Removes a consumer. Only `setFilter` may have changed its filter. */
   remove(registration: Registration): void {
     this.#all.delete(registration);
     if (registration.filter === undefined) this.#unfiltered.delete(registration);

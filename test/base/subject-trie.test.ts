@@ -3,7 +3,14 @@ import { test } from 'node:test';
 import fc from '../harness/properties.ts';
 import { sampleCount } from '../harness/seeds.ts';
 import { trieOf, trieOfLists } from '../../src/base/matching/subject-trie.ts';
-import { isSubjectSubset, SubjectMatcher, subjectsCollide } from '../../src/base/matching/subjects.ts';
+import {
+  hasWildcards,
+  isSubjectSubset,
+  isValidSubject,
+  SubjectMatcher,
+  subjectsCollide,
+  widestFilters,
+} from '../../src/base/matching/subjects.ts';
 
 const token = fc.constantFrom('a', 'b', 'é', 'a*');
 const wild = fc.oneof(token, fc.constant('*'));
@@ -37,6 +44,42 @@ test('a trie finds exactly the patterns that include a filter, and those that co
       );
     }),
     { seed: 1, numRuns: sampleCount(2000) },
+  );
+});
+
+test('a long filter matches a subject exactly if one of its patterns does', async () => {
+  const others = Array.from({ length: 20 }, (_, at) => `other.${at}`);
+  await fc.assert(
+    fc.property(fc.array(pattern, { maxLength: 4 }), literal, (patterns, subject) => {
+      const bytes = Buffer.from(subject);
+      const isMatched = patterns.some((each) => subjectsCollide(each, subject));
+      assert.equal(new SubjectMatcher([...others, ...patterns]).matches(bytes, 0, bytes.length), isMatched);
+    }),
+    { numRuns: sampleCount(2000) },
+  );
+});
+
+test('the widest filters are those that no other one includes, each once', async () => {
+  await fc.assert(
+    fc.property(fc.array(pattern, { maxLength: 8 }), (patterns) => {
+      const isWidest = (each: string) => patterns.every((other) => other === each || !isSubjectSubset(each, other));
+      assert.deepEqual(widestFilters(patterns), [...new Set(patterns)].filter(isWidest));
+    }),
+    { numRuns: sampleCount(2000) },
+  );
+});
+
+test('a subject is valid, and has wildcards, as its tokens say', async () => {
+  await fc.assert(
+    fc.property(
+      fc.array(fc.constantFrom('', 'a', '*', '>', '>a', 'a>', '**', 'a b', '\n'), { maxLength: 4 }),
+      (tokens) => {
+        const isValid = (each: string, at: number) => /^\S+$/.test(each) && (each !== '>' || at === tokens.length - 1);
+        assert.equal(isValidSubject(tokens.join('.')), tokens.length > 0 && tokens.every(isValid));
+        assert.equal(hasWildcards(tokens.join('.')), tokens.includes('*') || tokens.includes('>'));
+      },
+    ),
+    { numRuns: sampleCount(2000) },
   );
 });
 

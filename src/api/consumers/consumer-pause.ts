@@ -20,7 +20,7 @@ export const CONSUMER_PAUSE: Endpoint = {
   sees: 'deliveries',
   failure: { paused: false, pause_until: formatRfc3339(0) },
   bodyFlaw: (call) => flawOf(decodeOptionalBody(call, REQUEST)),
-  changedConsumer: ([, name]) => name,
+  changedConsumer: ({ args: [, name] }) => name,
   handle: pause,
 };
 

@@ -21,7 +21,7 @@ export const CONSUMER_RESET: Endpoint = {
   answeredBy: 'streamLeader',
   sees: 'deliveries',
   failure: { reset_seq: 0 },
-  changedConsumer: ([, name]) => name,
+  changedConsumer: ({ args: [, name] }) => name,
   handle: reset,
 };
 

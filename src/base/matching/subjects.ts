@@ -1,6 +1,6 @@
 /** Checks whether a subject is valid, and whether two subjects, possibly with wildcards, can match the same subject. */
 import { byteString } from '../text/byte-string.ts';
-import { type SubjectTrie, trieOf } from './subject-trie.ts';
+import { SubjectTrie, trieOf } from './subject-trie.ts';
 
 export { isSubjectSubset, subjectsCollide } from './subject-relations.ts';
 
@@ -14,15 +14,21 @@ export const TREE_BYTES = { token: 400, subject: 1000 };
 
 /** True if the subject consists of non-empty tokens without white space, with `>` only as the last one. */
 export function isValidSubject(subject: string): boolean {
-  if (subject === '' || /[ \t\r\n\f]/.test(subject)) return false;
-  const tokens = subject.split('.');
-  return tokens.every((token, index) => token !== '' && (token !== '>' || index === tokens.length - 1));
+  return !/[ \t\r\n\f]|(?:^|\.)(?:\.|>\.|$)/.test(subject);
 }
 
 /** True if a token is `*` or the last one is `>`. */
 export function hasWildcards(subject: string): boolean {
   if (!subject.includes('*') && !subject.includes('>')) return false;
-  return subject.split('.').some((token) => token === '*' || token === '>');
+  return /(?:^|\.)[*>](?:\.|$)/.test(subject);
+}
+
+/** Returns each filter once, except those that another one includes. Only a filter with wildcards can do that. */
+export function widestFilters(filters: Iterable<string>): string[] {
+  const distinct = [...new Set(filters)];
+  const wide = new SubjectTrie(distinct.filter(hasWildcards).map((filter) => [filter, filter] as const));
+  if (wide.size === 0) return distinct;
+  return distinct.filter((filter) => wide.including(filter).every((wider) => wider === filter));
 }
 
 /** About the memory that these subjects take as filters in a tree. */
@@ -30,7 +36,7 @@ export function filterMemoryBytes(subjects: readonly string[]): number {
   return subjects.reduce((sum, subject) => sum + tokenCount(subject) * TREE_BYTES.token + 2 * subject.length, 0);
 }
 
-function tokenCount(subject: string): number {
+export function tokenCount(subject: string): number {
   let count = 1;
   for (let dot = subject.indexOf('.'); dot >= 0; dot = subject.indexOf('.', dot + 1)) count++;
   return count;
@@ -45,23 +51,31 @@ export class SubjectMatcher {
   readonly subjects: readonly string[];
   /** Byte strings. A buffer for each would cost more memory than the rest of an idle consumer's filter. */
   readonly #patterns: readonly string[];
-  /** Replaces `#patterns` if the filter has many subjects. */
-  readonly #trie: SubjectTrie<true> | undefined;
+  /** Replaces `#patterns` if the filter has many subjects. Many such filters are replaced before their first match. */
+  #index: { readonly literals: ReadonlySet<string>; readonly wide: SubjectTrie<true> } | undefined;
 
   constructor(subjects: readonly string[]) {
     this.subjects = subjects;
-    const isLong = subjects.length > MANY_PATTERNS;
-    this.#trie = isLong ? trieOf(subjects.map(byteString)) : undefined;
-    this.#patterns = isLong ? [] : subjects.map(byteString);
+    this.#patterns = subjects.length > MANY_PATTERNS ? [] : subjects.map(byteString);
   }
 
   /** True if the literal subject in `buffer[start, end)` matches one of the patterns. */
   matches(buffer: Buffer, start: number, end: number): boolean {
-    if (this.#trie !== undefined) return this.#trie.matches(buffer.toString('latin1', start, end));
+    if (this.subjects.length > MANY_PATTERNS) return this.#matchesByIndex(buffer.toString('latin1', start, end));
     for (const pattern of this.#patterns) {
       if (matchesPattern(pattern, buffer, start, end)) return true;
     }
     return false;
+  }
+
+  #matchesByIndex(subject: string): boolean {
+    if (this.#index === undefined) {
+      const { literals, wide = [] } = Object.groupBy(this.subjects.map(byteString), (each) =>
+        hasWildcards(each) ? 'wide' : 'literals',
+      );
+      this.#index = { literals: new Set(literals), wide: trieOf(wide) };
+    }
+    return this.#index.literals.has(subject) || this.#index.wide.matches(subject);
   }
 }
 

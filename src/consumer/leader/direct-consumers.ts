@@ -38,10 +38,8 @@ export class DirectConsumers {
   }
 
   configure(registration: Registration, config: ConsumerConfig): void {
-    this.index.remove(registration);
     registration.replicated.config = config;
-    registration.filter = subjectFilter(config.filterSubjects);
-    this.index.add(registration);
+    this.index.setFilter(registration, subjectFilter(config.filterSubjects));
   }
 
   delete(registration: Registration): void {

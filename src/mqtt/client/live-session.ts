@@ -2,6 +2,7 @@
  * An MQTT session while its client is connected. It resumes the session, changes its subscriptions, and updates the
  * stored record and the consumer to match. A subscription is acknowledged only when both have it.
  */
+import { nextSlice } from '../../base/concurrency/slices.ts';
 import { filterMemoryBytes } from '../../base/matching/subjects.ts';
 import {
   candidatesAmong,
@@ -41,6 +42,8 @@ import { retainedCopy, RetainedFeed, type SubscriptionStart } from './retained-f
 const FILTER_TEXT_BYTES = { each: 96, minTotal: 512 * 1024, maxTotal: 16 * 1024 * 1024 };
 /** A session that ends with its connection, and has more filters than this, writes changes of QoS 0 only after a pause. */
 const LAZY_SAVE = { filters: 256, pauseMs: 1000 };
+/** With more filters than this, each step of a change takes milliseconds, and gets its own turn of the event loop. */
+const FILTERS_PER_TURN = 500;
 const SESSION_BYTES = 4 * 1024;
 /** A session may have subscriptions of this size even if the node is short of memory. */
 const FEW_FILTERS_BYTES = 16 * 1024;
@@ -209,6 +212,9 @@ export class LiveSession implements IntakeSession {
     try {
       // Many clients repeat their subscriptions with each connection, which needs no write.
       if (filters.some((filter, at) => filter !== before[at])) {
+        // Other sessions must not plan with the same free memory during the pause.
+        this.#charge(SESSION_BYTES + memoryOfFilters(filters));
+        if (filters.length > FILTERS_PER_TURN) await nextSlice(this.#context.runtime);
         this.#useFilters(filters);
         await this.#setFilters(await this.#withStarts(filters));
       }
@@ -298,6 +304,8 @@ export class LiveSession implements IntakeSession {
   async #setFilters(filters: readonly Filter[]): Promise<void> {
     const { record } = this.claim;
     const { consumers, shares } = this.#account;
+    const isLong = filters.length > FILTERS_PER_TURN;
+    if (isLong) await nextSlice(this.#context.runtime);
     const before = record.filters;
     const isSame =
       record.hasConsumer &&
@@ -309,6 +317,7 @@ export class LiveSession implements IntakeSession {
       this.#saveLater();
       return;
     }
+    if (isLong) await nextSlice(this.#context.runtime);
     await this.#saves.run();
     const had = new Set(storedShares(before));
     const joined = storedShares(filters).filter((filter) => !had.has(filter));

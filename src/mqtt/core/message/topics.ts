@@ -5,7 +5,7 @@
  * Differs from the reference server for what a token can't hold. White space, and a whole level `*` or `>`, are written
  * as `/%20`, `/%2A` and so on, which no other topic produces. A subject's `+` and `#` arrive as `%2B` and `%23`.
  */
-import { SubjectTrie } from '../../../base/matching/subject-trie.ts';
+import { widestFilters } from '../../../base/matching/subjects.ts';
 
 const SLASH = 0x2f;
 const DOT = 0x2e;
@@ -129,7 +129,5 @@ export function isHiddenFrom({ subjects }: ParsedFilter, subject: string): boole
 
 /** Leaves out each subject that another one includes, as a consumer demands of its filters. The result is sorted. */
 export function widestSubjects(subjects: Iterable<string>): string[] {
-  const distinct = [...new Set(subjects)].sort();
-  const trie = new SubjectTrie(distinct.map((subject) => [subject, subject] as const));
-  return distinct.filter((subject) => trie.including(subject).every((wider) => wider === subject));
+  return widestFilters(subjects).sort();
 }
