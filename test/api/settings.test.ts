@@ -9,7 +9,13 @@ import {
   type HeldSettings,
 } from '../../src/base/api/setting-keys.ts';
 import { jobSettingsOf, withJobSettings, type ConsumerConfig } from '../../src/consumer/index.ts';
-import { streamSettingsOf, withStreamSettings, type StreamConfig } from '../../src/stream/index.ts';
+import {
+  APPLY_LEVEL,
+  LEVEL_OF,
+  streamSettingsOf,
+  withStreamSettings,
+  type StreamConfig,
+} from '../../src/stream/index.ts';
 import { changedMetadata, checkSwitchedOff } from '../../src/tool/streams/settings.ts';
 import { consumerConfig } from '../consumer/configs.ts';
 import { plainStreamConfig } from '../harness/stream-config.ts';
@@ -19,14 +25,15 @@ type Settings = Readonly<Record<string, string>>;
 interface Circumstances {
   readonly held?: HeldSettings;
   readonly config?: Partial<ConsumerConfig>;
+  readonly level?: number;
 }
 
 const metadataOf = (settings: Settings): Settings =>
   Object.fromEntries(Object.entries(settings).map(([name, value]) => [`millrace.${name}`, value]));
 
-function resultOf(settings: Settings, { held = NOTHING_HELD, config }: Circumstances) {
+function resultOf(settings: Settings, { held = NOTHING_HELD, config, level = APPLY_LEVEL }: Circumstances) {
   const asked = consumerConfig({ ackPolicy: 'explicit', metadata: metadataOf(settings), ...config });
-  return withJobSettings(asked, { stream: { subjects: ['jobs.>'] }, held });
+  return withJobSettings(asked, { stream: { subjects: ['jobs.>'] }, held, level });
 }
 
 function accepted(settings: Settings, circumstances: Circumstances = {}): ConsumerConfig {
@@ -75,6 +82,7 @@ test('a bad value is refused with the name of its key and the allowed values', (
     release_after_disconnect: ['0s', 'soon'],
     order_by: ['Subject', 'tokens:', 'tokens:0', 'tokens:2,2', 'header:', 'header:a b', 'header:a:b'],
     order_window: ['0', 'many'],
+    results: ['', 'a..b', 'a b', 'a,', '>.a'],
   };
   for (const [name, values] of Object.entries(bad)) {
     for (const value of values) {
@@ -85,6 +93,14 @@ test('a bad value is refused with the name of its key and the allowed values', (
   assert.match(
     refusal({ orderby: 'subject' }),
     /^unknown setting "millrace\.orderby", allowed are .*millrace\.order_by/,
+  );
+});
+
+test('results need the level at which every node knows them', () => {
+  assert.deepEqual(accepted({ results: 'jobs.out.>, jobs.log' }).jobs?.results, ['jobs.out.>', 'jobs.log']);
+  assert.match(
+    refusal({ results: 'jobs.out' }, { level: LEVEL_OF.resultsFinishJobs - 1 }),
+    /0\.13 or later on all nodes/,
   );
 });
 

@@ -45,7 +45,7 @@ import { RunningDigest } from '../../src/consumer/state/running-digest.ts';
 import { replaySteps, type ProgressSteps } from '../../src/consumer/state/progress-log.ts';
 import { ReplicatedConsumer } from '../../src/consumer/state/replicated-state.ts';
 import type { LoggedOperation } from '../../src/stream/entries/operation-applier.ts';
-import type { StreamOperation } from '../../src/stream/index.ts';
+import { APPLY_LEVEL, type StreamOperation } from '../../src/stream/index.ts';
 import { parseCommand, type ScriptRun } from '../harness/golden-scripts.ts';
 import { type Fixture, openFixture, START_US } from '../stream/stream-fixture.ts';
 import { consumerConfig } from './configs.ts';
@@ -104,7 +104,7 @@ export class ConsumerScript implements ScriptRun {
     const metadata = Object.fromEntries(settings.filter(([name, text]) => name.includes('.') && text !== ''));
     const values = settings.filter(([name]) => !name.includes('.')).map(([name, text]) => [name, valueOf(text)]);
     const plain = consumerConfig({ ...(Object.fromEntries(values) as Partial<ConsumerConfig>), metadata });
-    const result = withJobSettings(plain, { stream: { subjects: [] }, held: NOTHING_HELD });
+    const result = withJobSettings(plain, { stream: { subjects: [] }, held: NOTHING_HELD, level: APPLY_LEVEL });
     return result.ok ? result.config : assert.fail(result.error.description);
   }
 

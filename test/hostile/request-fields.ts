@@ -48,7 +48,7 @@ const CONSUMER = [
   ...within('config', [
     ...namesIn(CONSUMER_FIELDS),
     ...words('backoff.0 filter_subjects.0 priority_groups.0'),
-    ...metadata('dead_letter max_delayed max_per_worker nak_delay order_by rate release_after_disconnect'),
+    ...metadata('dead_letter max_delayed max_per_worker nak_delay order_by rate release_after_disconnect results'),
     ...metadata('dead_letter_on max_per_key order_window'),
   ]),
 ];

@@ -28,6 +28,7 @@ const WITHOUT: Readonly<Record<string, string>> = {
   max_per_worker: 'a worker gets as many jobs as it asks for',
   rate: 'jobs are delivered as fast as workers ask',
   release_after_disconnect: 'the jobs of a worker that has left wait for ack_wait',
+  results: 'a result no longer finishes its job, so workers must ack, and a result may be stored twice',
   accept_dead_letters: 'its dead letters stay as plain messages, and no new ones arrive',
   follow_new_origin: 'recreate the mirror if its origin is created again',
   reads: 'allow_direct is turned off, so that only the leader answers',

@@ -48,6 +48,7 @@ export const CONSUMER_RULES: Rules = {
 const FEATURES: ReadonlySet<string> = new Set([
   ...['accept_dead_letters', 'reads'],
   ...['dead_letter', 'max_delayed', 'max_per_worker', 'nak_delay', 'order_by', 'rate', 'release_after_disconnect'],
+  'results',
 ]);
 
 export interface Configs {
