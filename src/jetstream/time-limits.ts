@@ -115,3 +115,6 @@ assertAscending({ BALANCING_PERIOD_MS, MOVE_AGAIN_MS });
 
 /** Interval in which a node tries to read the unreadable entries that it has set aside. */
 export const UNREAD_ASIDE_RETRY_MS = 10_000;
+
+/** After this time, the results in an atomic batch without a commit count as failed. The leader gives up sooner. */
+export const UNCOMMITTED_RESULTS_MS = 60_000;

@@ -104,6 +104,7 @@ class Bench {
             flushable.flush();
           }),
       },
+      sentResults: () => undefined,
       localConsumers: () => ({ ...consumers, term: { serving: this.serving } }),
       router: {
         noResponders: (_publisher: Publisher, _subject: string, reply: string) => this.seen.push(`refused ${reply}`),

@@ -117,6 +117,7 @@ class Bench {
       mayBeLinked: () => false,
       memoryBudget: { limitBytes },
       localConsumers: () => undefined,
+      sentResults: () => undefined,
     });
     this.unsubscribe = router.subscribe('A', 'in', ({ headers, reply }) => {
       if (reply !== '') this.acks.push(reply);

@@ -18,6 +18,7 @@ import { SenderQuota } from '../sender-quota.ts';
 import { DroppedPublishes } from './dropped-publishes.ts';
 import { SubmissionPool } from './open-submission.ts';
 import { PublishAckWriter } from './publish-ack.ts';
+import type { SentResults } from './sent-results.ts';
 import { StreamIngest } from './stream-ingest.ts';
 import type { SubmissionExchange } from './submission-exchange.ts';
 
@@ -97,6 +98,10 @@ export class StreamCaptures {
   ingestOf(account: string, stream: string): StreamIngest | undefined {
     const assignment = this.#cluster.catalogue.stream(account, stream);
     return assignment && this.#captures.get(assignment.group)?.ingest;
+  }
+
+  sentResultsOf(group: GroupId): SentResults | undefined {
+    return this.#captures.get(group)?.ingest.sentResults;
   }
 
   /** Waits for the publishes to all streams that arrived at this node. */

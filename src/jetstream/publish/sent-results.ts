@@ -1,0 +1,146 @@
+/**
+ * Follows the results that arrive at this node for one stream, so that no ack ends a job whose result is not stored.
+ * Asynchronous workers send the ack without waiting for the result's answer, and acks take a faster way to the leader.
+ *
+ * So an ack waits for the result of its own delivery, and for nothing else. It is then dropped unless the result is
+ * stored or needless. That also holds for an ack that arrives after a refusal, unless the consumer takes no
+ * results: its worker may then have published without the header.
+ */
+import { JOB_FINISHED, TAKES_NO_RESULTS } from '../../base/api/api-errors.ts';
+import { Cache } from '../../base/collections/cache.ts';
+import type { Runtime, Timer } from '../../base/runtime.ts';
+import type { AckKind } from '../../consumer/index.ts';
+import { BATCH_COMMIT, BATCH_ID, EXPECTED_JOB, PublishHeaders, type SubmissionException } from '../../stream/index.ts';
+import type { Publication } from '../../router/index.ts';
+import { UNCOMMITTED_RESULTS_MS } from '../time-limits.ts';
+
+/** A shorter header block can neither name a job nor belong to a batch. */
+const MIN_HEADERS_BYTES = 52;
+const MAX_REPLY_BYTES = 1024;
+/** An early ack follows its result closely, so only the latest failures matter. */
+const MAX_FAILED = 4096;
+const MAX_ACKS_PER_JOB = 4;
+const HEADERS = new PublishHeaders();
+
+type Release = (mayPass: boolean) => void;
+/** `done`: the result is stored or needless. `unwanted`: its consumer takes no results. */
+type Fate = 'done' | 'failed' | 'unwanted';
+
+/** One result, or all results of an atomic batch. */
+interface Sent {
+  /** The reply subjects of the deliveries. */
+  readonly jobs: string[];
+  readonly acks: [AckKind, Release][];
+  /** Defined for a batch until its commit is answered. */
+  batch?: { readonly id: string; readonly timeout: Timer } | undefined;
+}
+
+/** A message whose answer concerns `sent`. Only success of the last one is success of the whole. */
+export interface WatchedPublish {
+  /** Its position in its submission. */
+  ordinal: number;
+  readonly sent: Sent;
+  readonly isInBatch: boolean;
+  readonly isLast: boolean;
+}
+
+export class SentResults {
+  readonly #runtime: Runtime;
+  /** The latest unanswered result of each delivery. */
+  readonly #open = new Map<string, Sent>();
+  readonly #batches = new Map<string, Sent>();
+  readonly #failed = new Cache<string, true>(MAX_FAILED);
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.size + this.#failed.size === 0;
+  }
+
+  /** False if the publish needs no `watch`. */
+  static mayConcern({ headersStart, headersEnd }: Publication): boolean {
+    return headersEnd - headersStart >= MIN_HEADERS_BYTES;
+  }
+
+  /** Pass what it returns to `answered`, with the others of its submission. */
+  watch({ buffer, headersStart, headersEnd }: Publication): WatchedPublish | undefined {
+    HEADERS.scan(buffer, headersStart, headersEnd);
+    const job = HEADERS.text(EXPECTED_JOB);
+    const isResult = job !== '' && job.length <= MAX_REPLY_BYTES;
+    const id = isResult || this.#batches.size > 0 ? HEADERS.text(BATCH_ID) : '';
+    const isLast = id === '' || HEADERS.has(BATCH_COMMIT);
+    HEADERS.clear();
+    let sent = this.#batches.get(id);
+    if (isResult) {
+      sent ??= isLast ? { jobs: [], acks: [] } : this.#beginBatch(id);
+      sent.jobs.push(job);
+      this.#open.set(job, sent);
+    }
+    return sent && { ordinal: 0, sent, isInBatch: id !== '', isLast };
+  }
+
+  #beginBatch(id: string): Sent {
+    const timeout = this.#runtime.after(UNCOMMITTED_RESULTS_MS, () => {
+      this.#end(sent, 'failed');
+    });
+    timeout.unref?.();
+    const sent: Sent = { jobs: [], acks: [], batch: { id, timeout } };
+    this.#batches.set(id, sent);
+    return sent;
+  }
+
+  /** `exceptions`: those of the submission. Undefined: it was refused, or its outcome is unknown. */
+  answered(watched: readonly WatchedPublish[], exceptions: readonly SubmissionException[] | undefined): void {
+    let next = 0;
+    for (const { ordinal, sent, isInBatch, isLast } of watched) {
+      let fate: Fate = exceptions === undefined ? 'failed' : 'done';
+      for (let each; (each = exceptions?.[next]) !== undefined && each.ordinal <= ordinal; next++)
+        if (each.ordinal === ordinal && fate === 'done') fate = fateOf(each, isInBatch);
+      if (fate !== 'done' || isLast) this.#end(sent, fate);
+    }
+  }
+
+  /** True if an ack with the subject `job` must go through `hold`. A term or a nak waits too, but is not dropped. */
+  concerns(job: string, kind: AckKind): boolean {
+    if (claimsSuccess(kind)) return this.#open.has(job) || this.#failed.has(job);
+    return (kind === 'term' || kind === 'nak') && this.#open.has(job);
+  }
+
+  /** Calls `release` once the result of this delivery is answered, which may be at once. */
+  hold(job: string, kind: AckKind, release: Release): void {
+    const sent = this.#open.get(job);
+    if (sent !== undefined && sent.acks.length < MAX_ACKS_PER_JOB * sent.jobs.length) sent.acks.push([kind, release]);
+    else release(false);
+  }
+
+  #end(sent: Sent, fate: Fate): void {
+    if (sent.batch !== undefined) {
+      sent.batch.timeout.cancel();
+      this.#batches.delete(sent.batch.id);
+      sent.batch = undefined;
+    }
+    for (const job of sent.jobs) {
+      if (this.#open.get(job) === sent) this.#open.delete(job);
+      if (fate === 'failed') this.#failed.set(job, true);
+      else this.#failed.delete(job);
+    }
+    for (const [kind, release] of sent.acks.splice(0)) release(fate === 'done' || !claimsSuccess(kind));
+  }
+}
+
+function claimsSuccess(kind: AckKind): boolean {
+  return kind === 'ack' || kind === 'next';
+}
+
+function fateOf({ stored, reply }: SubmissionException, isInBatch: boolean): Fate {
+  if (stored || reply === '') return 'done';
+  if (reply === undefined) return 'failed';
+  const { type, error } = JSON.parse(reply) as { type?: string; error?: { err_code: number; description: string } };
+  // The notices of a fast batch have a type, and don't tell whether this message is stored.
+  if (error === undefined) return type === undefined ? 'done' : 'failed';
+  // A batch is refused as a whole if one of its jobs is finished, and the others then have no result.
+  if (error.err_code === JOB_FINISHED.errCode && !isInBatch) return 'done';
+  return error.description === TAKES_NO_RESULTS.description ? 'unwanted' : 'failed';
+}
