@@ -15,6 +15,8 @@ export interface CutDocument<Config, State> {
   readonly lineage: object;
   /** Differs between two cuts if a redrive has stored a job in between. Since version 0.11. */
   readonly redrives?: string;
+  /** By name, the consumers with `millrace.results`, if those in the archive are older than the cut. Since version 0.13. */
+  readonly consumers?: Readonly<Record<string, object>>;
   /** False if messages of this state were removed before they were read. An increment always has them all. */
   readonly exact: boolean;
 }

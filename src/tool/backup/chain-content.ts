@@ -99,13 +99,15 @@ export async function contentOf(directory: string, backup: Backup): Promise<Arch
   const reading = messagesOf(directory, newest, head);
   await reading.next();
   await reading.return(undefined);
+  const { consumers: atCut = {} } = newest;
+  const older = head.consumers.filter(({ name }) => !Object.hasOwn(atCut, name));
   const kept = keptMessages(directory, backup);
   const messages = hasSources(backup) ? withoutOrigins(kept) : kept;
   return {
     state: newest.state,
     lineage: newest.lineage ?? head.lineage,
     ids: head.ids,
-    consumers: head.consumers,
+    consumers: [...older, ...Object.entries(atCut).map(([name, json]) => ({ name, json }))],
     messages,
   };
 }

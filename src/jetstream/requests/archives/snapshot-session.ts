@@ -6,6 +6,8 @@
  * repeats this for ever later states, until one is complete. That one is its cut, and nothing was pinned for it.
  *
  * A standard archive has no increment to make up for it, so it goes on by itself until it has every key of a bucket.
+ * Nor may it miss a job whose result comes too late for it. So it reads ahead of its receiver where consumers take
+ * results, begins again if it has missed a message and sent nothing yet, and otherwise fails.
  */
 import type { MemoryBudget } from '../../../base/memory/memory-budget.ts';
 import { byteString } from '../../../base/text/byte-string.ts';
@@ -13,7 +15,8 @@ import type { Seq } from '../../../base/brand.ts';
 import type { Runtime } from '../../../base/runtime.ts';
 import { nextSlice } from '../../../base/concurrency/slices.ts';
 import { ArchiveWriter, CONTENT_HEADER, S2Encoder, type CutDocument } from '../../../archive/index.ts';
-import { continuesCopy, lineageOfBackup, type StreamCursor, type StreamIndex } from '../../../stream/index.ts';
+import { continuesCopy, lineageOfBackup } from '../../../stream/index.ts';
+import type { StreamConfig, StreamCursor, StreamIndex } from '../../../stream/index.ts';
 import {
   archivedConfigJson,
   archivedConsumerJson,
@@ -39,6 +42,8 @@ const HELD_COPIES = 3;
 const SLICE_BYTES = 2 * 1024 * 1024;
 /** An increment fails after so many rounds in a row that came no closer: in all, and with waiting for the receiver. */
 const MAX_FRUITLESS_ROUNDS = { all: 100, sent: 6 } as const;
+const MAX_ATTEMPTS = 20;
+const RESULTS_MISSED = 'results finished jobs before the snapshot had read them: use millrace stream backup';
 const NO_INTEREST = 'NATS/1.0 408 No Interest\r\n\r\n';
 const NO_FLOW_RESPONSE = 'NATS/1.0 408 No Flow Response\r\n\r\n';
 const INTERNAL_ERROR = 'NATS/1.0 500 internal error\r\n\r\n';
@@ -57,6 +62,10 @@ class Aborted extends Error {
 
 function failed(problem: string): Aborted {
   return new Aborted(problem, `NATS/1.0 500 ${problem}\r\n\r\n`);
+}
+
+function hasKeys({ retention, maxMsgsPerSubject, allowRollupHdrs }: StreamConfig): boolean {
+  return retention === 'limits' && (maxMsgsPerSubject > 0 || allowRollupHdrs);
 }
 
 /** The stream at one moment, which becomes the cut if the archive gets all its messages. */
@@ -84,7 +93,7 @@ export interface SnapshotSessionOptions {
 export class SnapshotSession {
   readonly #options: SnapshotSessionOptions;
   readonly #encoder = new S2Encoder();
-  readonly #writer = new ArchiveWriter();
+  #writer = new ArchiveWriter();
   readonly #ackSubject: string;
   readonly #route: RouteHandle;
   /** Compressed bytes that do not fill a chunk yet. */
@@ -150,11 +159,32 @@ export class SnapshotSession {
     const { cut, startSeq } = this.#options.request;
     // They are older than the archive, so none stands for a message that it has missed. A part without a cut is no backup.
     const ids = cut === undefined && startSeq > 0 ? NOTHING : await stream.queryInSlices((index) => index.savedIds());
-    await stream.query((index) => this.#sendFrom(this.#moment(index, identity), ids));
+    if (this.#mayMissResults) this.#holdBack();
+    const send = (index: StreamIndex) => this.#sendFrom(this.#moment(index, identity), ids);
+    for (let attempt = 1; !(await stream.query(send)); attempt++) {
+      if (this.#flushes > 0 || attempt === MAX_ATTEMPTS) throw failed(RESULTS_MISSED);
+      this.#writer = new ArchiveWriter();
+      this.#writtenSeq = 0;
+    }
   }
 
-  /** Call it at the moment `start`, because it takes the consumers and counts the messages before its first wait. */
-  async #sendFrom(start: Moment, ids: Buffer): Promise<void> {
+  get #isStandard(): boolean {
+    const { cut, startSeq } = this.#options.request;
+    return cut === undefined && startSeq === 0;
+  }
+
+  /** True if a job may leave the stream after its result was stored, and no increment will make up for it. */
+  get #mayMissResults(): boolean {
+    const { stream, consumers } = this.#options.local;
+    const losesJobs = stream.config.retention !== 'limits' || hasKeys(stream.config);
+    return this.#isStandard && losesJobs && consumers.registry.takesResults;
+  }
+
+  /**
+   * Call it at the moment `start`, because it takes the consumers and counts the messages before its first wait. Resolves
+   * with false, and doesn't end the archive, if that may have neither a job nor its result.
+   */
+  async #sendFrom(start: Moment, ids: Buffer): Promise<boolean> {
     const { local, request } = this.#options;
     const { stream, consumers } = local;
     const names = request.withConsumers ? consumers.registry.names() : [];
@@ -180,10 +210,12 @@ export class SnapshotSession {
     } finally {
       cursor.close();
     }
+    if (!cut.exact && this.#mayMissResults && stream.state().lastSeq > start.lastSeq) return false;
     this.#writer.end();
     await this.#flush();
     if (this.#framed.length > 0) this.#publish(this.#framed, {});
     if (request.cut !== undefined) await this.#sendCut(cut);
+    return true;
   }
 
   #moment(index: StreamIndex, identity: string): Moment {
@@ -201,11 +233,10 @@ export class SnapshotSession {
   }
 
   async #readWhole(cursor: StreamCursor, start: Moment): Promise<Cut> {
-    const { local, request } = this.#options;
-    const { retention, maxMsgsPerSubject, allowRollupHdrs } = local.stream.config;
-    const hasKeys = retention === 'limits' && (maxMsgsPerSubject > 0 || allowRollupHdrs);
-    const isStandard = request.cut === undefined && request.startSeq === 0;
-    const keys = (this.#keys = hasKeys && isStandard ? new MissedKeys(local.stream) : undefined);
+    const { stream } = this.#options.local;
+    const { maxMsgsPerSubject } = stream.config;
+    const makesUp = hasKeys(stream.config) && this.#isStandard && !this.#mayMissResults;
+    const keys = (this.#keys = makesUp ? new MissedKeys(stream) : undefined);
     const exact = cursor.countPending() === (await this.#read(cursor, start.lastSeq));
     if (!exact && keys !== undefined) {
       cursor.seek((start.lastSeq + 1) as Seq);
@@ -239,7 +270,10 @@ export class SnapshotSession {
       if (live === undefined) return undefined;
       if (!continuesCopy(index, { lastSeq, newestSeq: lastSeq, newestUs: lastTimestampUs }))
         throw failed('the stream has started again');
-      return { live, moment: this.#moment(index, identity), behind: cursor.countPending() };
+      const moment = this.#moment(index, identity);
+      const consumers = moment.lastSeq > lastSeq ? this.#consumersWithResults() : undefined;
+      const document = { ...moment.document, ...(consumers && { consumers }) };
+      return { live, moment: { ...moment, document }, behind: cursor.countPending() };
     };
     let leastBehind = Infinity;
     let fruitless = { all: 0, sent: 0 };
@@ -253,14 +287,24 @@ export class SnapshotSession {
       fruitless =
         behind < leastBehind ? { all: 0, sent: 0 } : { all: fruitless.all + 1, sent: fruitless.sent + Number(hasSent) };
       leastBehind = Math.min(leastBehind, behind);
-      if (hasSent) await this.#prepareToHoldBack();
+      if (!hasSent) continue;
+      await this.#flush();
+      this.#holdBack();
     }
     return undefined;
   }
 
-  /** Makes room for as much of the next rounds as the memory budget allows. */
-  async #prepareToHoldBack(): Promise<void> {
-    await this.#flush();
+  /** With their older state from the start of the archive, these consumers would repeat results after a restore. */
+  #consumersWithResults(): Record<string, object> | undefined {
+    const { local, request } = this.#options;
+    const { registry } = local.consumers;
+    if (!request.withConsumers || !registry.takesResults) return undefined;
+    const names = registry.namesWithResults();
+    return Object.fromEntries(names.map((name) => [name, archivedConsumerJson(local.consumers.archived(name)!)]));
+  }
+
+  /** Makes room for as much of the archive as the memory budget allows. */
+  #holdBack(): void {
     if (this.#chargedBytes > 0) return;
     const { limitBytes, heldBytes } = this.#options.budget.shares.archives;
     const affordable = Math.floor((limitBytes - heldBytes) / (HELD_COPIES + 1));
