@@ -48,6 +48,7 @@ export const CONSUMER_SETTINGS: readonly Setting[] = [
   { title: 'Maximum per key', key: 'millrace.max_per_key', hint: '1, in stream order' },
   { title: 'Nak delays', key: 'millrace.nak_delay', hint: 'none, or 1s,10s,1m' },
   { title: 'Dead-letter prefix', key: 'millrace.dead_letter', hint: 'none, or dead' },
+  { title: 'Result subjects', key: 'millrace.results', hint: 'none, or resized.>' },
 ];
 
 const NANOSECONDS: Units = { d: 86_400e9, h: 3600e9, m: 60e9, s: 1e9, ms: 1e6, us: 1e3, ns: 1 };

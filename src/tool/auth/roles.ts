@@ -37,6 +37,11 @@ export const ROLES = {
       ];
     },
   },
+  results: {
+    help: "Role: a worker also finishes its jobs by results, on these subjects of its consumer's --results",
+    placeholder: 'SUBJECT',
+    subjects: (subject) => [ordinarySubject(subject)],
+  },
   reader: {
     help: 'Role: gets the messages of a stream, and reads them with consumers that take no acks',
     placeholder: 'STREAM',

@@ -1,5 +1,5 @@
 /**
- * The options that make a consumer a job queue (limits, dead letters, retries and order by key), and how they are
+ * The options that make a consumer a job queue (limits, dead letters, retries, order by key and results), and how they are
  * shown.
  */
 import type { ConsumerInfo } from '@nats-io/jetstream';
@@ -32,6 +32,9 @@ export const JOB_OPTIONS = {
   releaseAfterDisconnect: text("Redeliver a worker's messages this long after its connection ended; or none", {
     placeholder: 'DURATION',
   }),
+  results: list('Subjects of this stream on which a result finishes its job in the same step; or none', {
+    placeholder: 'SUBJECT',
+  }),
 } as const;
 
 /** The server checks the values. */
@@ -47,6 +50,7 @@ export function jobSettings(input: Input<typeof JOB_OPTIONS>): SettingChanges {
     nak_delay: input.nakDelay?.map(forServer).join(','),
     max_delayed: input.maxDelayed,
     release_after_disconnect: input.releaseAfterDisconnect && forServer(input.releaseAfterDisconnect),
+    results: input.results?.join(','),
   };
 }
 
@@ -69,6 +73,7 @@ export function jobFacts({ metadata }: ConsumerInfo['config']): readonly Fact[] 
     ['Nak delay', settingInForce(metadata, 'nak_delay')],
     ['Most delayed', settingInForce(metadata, 'max_delayed')],
     ['Released after disconnect', settingInForce(metadata, 'release_after_disconnect')],
+    ['Results on', settingInForce(metadata, 'results')],
   ];
 }
 

@@ -5,6 +5,7 @@ import type { Context } from '../context.ts';
 import { visibleStream } from '../edit-consent.ts';
 import { settingInForce } from '../streams/settings.ts';
 import { activeIn } from '../../base/api/setting-keys.ts';
+import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { expiryWarning } from './dropped.ts';
 
 export async function warnAboutJobs(context: Context, { config, stream_name: name }: ConsumerInfo): Promise<void> {
@@ -21,6 +22,10 @@ export async function warnAboutJobs(context: Context, { config, stream_name: nam
       'clients prefetch many jobs, and --ack-wait runs in their buffers. Set --max-per-worker to what a worker runs at once.',
     );
   }
+  const results = settingInForce(metadata, 'results')?.split(',') ?? [];
+  const unstored = stream && results.find((subject) => !mayStore(stream.config, subject.trim()));
+  if (unstored !== undefined)
+    warn(`${name} does not take ${unstored.trim()}, and results must go to the stream of their jobs.`);
   const prefix = settingInForce(metadata, 'dead_letter');
   if (prefix === undefined) return;
   if (maxDeliver <= 0 && (metadata?.['millrace.dead_letter_on'] ?? 'max_deliver').includes('max_deliver')) {
@@ -29,6 +34,10 @@ export async function warnAboutJobs(context: Context, { config, stream_name: nam
   if (await lacksStream(await context.api(), prefix)) {
     warn(`no stream takes the dead letters. Add one with --subjects "${prefix}.>" --accept-dead-letters.`);
   }
+}
+
+function mayStore({ subjects = [], subject_transform: transform }: StreamInfo['config'], subject: string): boolean {
+  return transform !== undefined || subjects.some((each) => subjectsCollide(each, subject));
 }
 
 async function lacksStream(api: ApiClient, prefix: string): Promise<boolean> {
