@@ -36,7 +36,7 @@ const NEEDING_REPLICAS: readonly FaultName[] = ['newDisks', 'rescale', 'replaceR
 /** Some kind of run has these by itself. The others are drawn three times as often. */
 const WITH_KIND: readonly WorkloadName[] = [
   ...(['streams', 'consumers', 'jobQueue', 'bucket', 'coreMessages', 'passingStreams'] as const),
-  ...(['newStream', 'observer', 'devices', 'workers', 'deadLetters', 'replicaReads'] as const),
+  ...(['newStream', 'observer', 'devices', 'workers', 'deadLetters', 'replicaReads', 'results'] as const),
 ];
 /** Each of these counts what is left in the MQTT broker's streams, or names streams as the other one does. */
 const WITH_BROKER: readonly WorkloadName[] = ['devices', 'retained', 'sleepers'];
@@ -116,7 +116,8 @@ export function widened(
       config.storage === 'file' && random.chance(0.2) ? { ...config, compression: 's2' } : config,
     ),
     cipher: random.chance(0.1) ? random.pick(['aes', 'chacha'] as const) : undefined,
-    hasOlderNode: random.chance(0.2),
+    // The last release knows no results, so a cluster refuses them until its upgrade is complete.
+    hasOlderNode: random.chance(0.2) && !workloads.includes('results'),
     ending: random.pick(['deletion', 'purge'] as const),
     // It restarts all nodes at once, and would have to wait half a minute for the pull requests of drills.
     takesCensus: !usesMemory && random.chance(0.4) && (plan.drills ?? []).length === 0,

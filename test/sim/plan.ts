@@ -36,6 +36,7 @@ import { pipelines } from './workloads/pipelines.ts';
 import { quotas } from './workloads/quotas.ts';
 import { redrives } from './workloads/redrives.ts';
 import { replicaReads } from './workloads/replica-reads.ts';
+import { results } from './workloads/results.ts';
 import { retained } from './workloads/retained.ts';
 import { sleepers } from './workloads/sleepers.ts';
 import { streams } from './workloads/streams.ts';
@@ -60,7 +61,7 @@ const COMMON_WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads, edges },
   ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering, archives, redrives },
-  ...{ uploads, newReaders },
+  ...{ uploads, newReaders, results },
 };
 const COMMON_FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 export const WORKLOADS = { ...COMMON_WORKLOADS, backlogs };
@@ -313,6 +314,15 @@ const KINDS = {
     workloads: ['deadLetters'],
     faults: ['crash', 'freeze', ...faults.filter((name) => name !== 'clockLeap')],
   })),
+  results: like(
+    (random, seed) => random.pick([clients, models])(random, seed),
+    ({ faults }) => ({
+      streams: [],
+      workloads: ['results'],
+      // See `deadLetters`.
+      faults: ['crash', 'moveLeaders', ...faults.filter((name) => name !== 'clockLeap')],
+    }),
+  ),
 } satisfies Record<string, Draw>;
 
 export type PlanKind = keyof typeof KINDS;

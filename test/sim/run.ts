@@ -39,6 +39,7 @@
  *     --replays                 a busy consumer without acks
  *     --deadLetters             a queue in which half of the jobs fail, and whose dead-letter stream is missing or full
  *                               at first
+ *     --results                 a pipeline of two stages, whose results finish their jobs
  */
 import { spawnSync } from 'node:child_process';
 import { exitWithUsageIfAsked } from '../../scripts/usage.ts';

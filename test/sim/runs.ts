@@ -29,6 +29,7 @@ const PROMISES: Readonly<Record<Kind, readonly [promise: string, ...counts: stri
   replays: ['a busy consumer without acks delivers no message twice', 'modelled deliveries'],
   sick: ['a sick minority holds up no client of the healthy nodes', 'timed orders', 'timed new streams'],
   gentle: ['if nothing has failed, nothing is lost', 'publishes behind a purge', 'planned restarts'],
+  results: ['every job has exactly one result or one dead letter', 'results done', 'pipelines checked'],
   deadLetters: [
     'every job is done or has exactly one dead letter',
     'dead letters',

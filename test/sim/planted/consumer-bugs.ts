@@ -6,6 +6,7 @@ import type { TimestampUs } from '../../../src/base/brand.ts';
 import { LedgerFacts } from '../../../src/consumer/acks/ack-facts.ts';
 import { AckEpoch } from '../../../src/consumer/acks/ack-epoch.ts';
 import { WorkerWatch } from '../../../src/consumer/acks/worker-watch.ts';
+import { ConsumerRegistry } from '../../../src/consumer/consumer-registry.ts';
 import { Dispatcher } from '../../../src/consumer/core/dispatcher.ts';
 import type { DeadLetterPort, DeadLetterResult, JobSettings } from '../../../src/consumer/index.ts';
 import { ProgressRecorder } from '../../../src/consumer/leader/progress-recorder.ts';
@@ -16,6 +17,7 @@ import { ProgressLog } from '../../../src/consumer/state/progress-log.ts';
 import { RouterOutlet } from '../../../src/jetstream/consume/consumer-outlet.ts';
 import { DeadLetterRoute } from '../../../src/jetstream/dead/dead-letter-route.ts';
 import { PullCarrier } from '../../../src/jetstream/consume/pull-carrier.ts';
+import { SentResults } from '../../../src/jetstream/publish/sent-results.ts';
 import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
 import { Consumers } from '../../../src/mqtt/store/consumers.ts';
 import { HeldMessages } from '../../../src/mqtt/store/held-messages.ts';
@@ -225,6 +227,21 @@ export const CONSUMER_BUGS = {
     ],
     symptom: /stays with a worker that is gone/,
     ...withJobs({ releaseAfterDisconnectMs: 50 }),
+  },
+
+  overtakingAck: {
+    what: 'an ack overtakes the result of its job',
+    changes: [faulty(SentResults, { concerns: () => false })],
+    symptom: /each job of FLOW has a result or a dead letter/,
+    kind: 'results',
+    plan: { faults: [], durationMs: 2000 },
+  },
+  unfinishedJob: {
+    what: "a result finishes its job only in the leader's memory",
+    changes: [faulty(ConsumerRegistry, { finishJob: () => undefined })],
+    symptom: /more than once/,
+    kind: 'results',
+    plan: { durationMs: 2000 },
   },
 
   refusedLetter: {
