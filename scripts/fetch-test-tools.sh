@@ -63,18 +63,21 @@ if ! rclone serve --help 2>/dev/null | grep '^ *s3 ' >/dev/null; then
 fi
 rclone version | sed -n 1p
 
-sources=$(dirname "$0")/../test/conformance/libraries
-if [[ ! $tools/go-reader -nt $sources/reader.go || ! $tools/go-roles -nt $sources/roles.go ]]; then
-  advice='Build each test/conformance/libraries/NAME.go yourself, as .peer/go-NAME.'
+outdated=()
+for source in "$(dirname "$0")"/../{test/conformance/libraries,examples/workers}/*.go; do
+  [[ $tools/go-$(basename "$source" .go) -nt $source ]] || outdated+=("$source")
+done
+if ((${#outdated[@]} > 0)); then
+  advice='Build each NAME.go in test/conformance/libraries and examples/workers yourself, as .peer/go-NAME.'
   mkdir -p "$work/gopath"
   for package in golang-github-{nats-io-{go-nats,nkeys,nuid},klauspost-compress}-dev golang-golang-x-{crypto,sys}-dev; do
     extract "$package" "$advice"
     cp -r "$work/unstable/$package/usr/share/gocode/src" "$work/gopath"
   done
   micromamba create --yes --quiet --channel conda-forge --prefix "$work/go" go-nocgo || fail Go "$advice"
-  for name in reader roles; do
+  for source in "${outdated[@]}"; do
     GO111MODULE=off CGO_ENABLED=0 GOPATH=$work/gopath GOCACHE=$work/gocache \
-      "$work/go/bin/go" build -o "$tools/go-$name" "$sources/$name.go"
+      "$work/go/bin/go" build -o "$tools/go-$(basename "$source" .go)" "$source"
   done
 fi
 

@@ -31,6 +31,7 @@ const NEEDING_TOOLS = [
   'conformance/ways-in',
   'deploy/upload',
   'differential/',
+  'examples/workers',
   'leafnode/cluster-processes',
   'leafnode/credentials',
   'leafnode/mqtt',

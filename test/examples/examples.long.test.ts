@@ -42,6 +42,7 @@ const SHOWN: Readonly<Record<string, readonly (string | RegExp)[]>> = {
     'mail.nobody: "wrong address", term at attempt 1',
   ],
   'retries.ts': ['a worker dies in attempt 1', /^attempt 2 comes after \d+ ms$/, /^attempt 3 comes after \d+ ms$/],
+  'pipeline.ts': ['sales.placed.anna is finished already', 'sales.billed.anna: 1', 'sales.billed.ben: 1'],
   'linearizable-reads.ts': [/^wrote 9, and read 9 through /],
 };
 
