@@ -4,6 +4,7 @@ import type { ApiClient } from '../connection/index.ts';
 import type { Context } from '../context.ts';
 import { visibleStream } from '../edit-consent.ts';
 import { settingInForce } from '../streams/settings.ts';
+import type { StreamDocument } from '../streams/stream-config.ts';
 import { activeIn } from '../../base/api/setting-keys.ts';
 import { subjectsCollide } from '../../base/matching/subjects.ts';
 import { expiryWarning } from './dropped.ts';
@@ -36,7 +37,7 @@ export async function warnAboutJobs(context: Context, { config, stream_name: nam
   }
 }
 
-function mayStore({ subjects = [], subject_transform: transform }: StreamInfo['config'], subject: string): boolean {
+function mayStore({ subjects = [], subject_transform: transform }: StreamDocument, subject: string): boolean {
   return transform !== undefined || subjects.some((each) => subjectsCollide(each, subject));
 }
 
