@@ -22,7 +22,7 @@ export async function run(
   exitOnUncaught(log.logger);
   const runtime = new SystemRuntime();
   logCaughtBugs(runtime, log.logger);
-  tuneV8(runtime);
+  const allowGarbage = tuneV8(runtime);
   for (const warning of [...warnings, memoryLimitWarning(), memoryStoreWarning(options.jetStream)]) {
     if (warning !== undefined) log.logger.warn(logSentence(warning), 'config.warning');
   }
@@ -35,6 +35,7 @@ export async function run(
     program,
     log,
     machine,
+    allowGarbage,
     readOptions: command.reload,
     drained: () => exit(0),
     fatal: (error) => {

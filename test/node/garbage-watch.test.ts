@@ -62,3 +62,11 @@ test('three nodes with the same load collect as often as one, but never in the s
 test('a large node that works leaves its collections to V8', async () => {
   assert.equal(await watchedNode(400)(60, 1, 100), 0);
 });
+
+test('a large node that is idle collects once what a brief burst has left', async () => {
+  const after = watchedNode(400);
+  assert.deepEqual(
+    [await after(1, 0.2, 50), await after(60, 0), await after(1, 0.2, 200), await after(60, 0)],
+    [0, 0, 0, 1],
+  );
+});

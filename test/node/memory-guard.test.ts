@@ -8,7 +8,7 @@ import { FakeRuntime } from '../stream/stream-fixture.ts';
 
 const MIB = 2 ** 20;
 
-/** A node with 256 MiB, so its reserve begins at 192, and with a heap of 100 MiB. All amounts are in MiB. */
+/** By default a node with 256 MiB, so its reserve begins at 192, and with a heap of 100. All amounts are in MiB. */
 class Node {
   live = { process: 50, heap: 20 };
   garbage = { process: 0, heap: 0 };
@@ -18,13 +18,14 @@ class Node {
   gaps = 0;
   collections = 0;
   stops = 0;
+  allowsGarbage = false;
   readonly changes: string[] = [];
   readonly budget = new MemoryBudget(256 * MIB);
   readonly guard: MemoryGuard;
   readonly #runtime = new FakeRuntime();
 
   /** `canStop`: the meter can collect at once. */
-  constructor({ canStop = false, collectsInSteps = true } = {}) {
+  constructor({ canStop = false, collectsInSteps = true, limit = 256 } = {}) {
     const collectNow = (): void => {
       this.stops++;
       this.garbage = { process: 0, heap: 0 };
@@ -40,8 +41,9 @@ class Node {
       runtime: this.#runtime,
       logger: silentLogger,
       budget: this.budget,
+      allowGarbage: (hasRoom) => (this.allowsGarbage = hasRoom),
       meter: {
-        limits: { process: 256 * MIB, heap: 100 * MIB },
+        limits: { process: limit * MIB, heap: 100 * MIB },
         read: () => ({
           process: amount('process') + this.gaps * MIB,
           heap: amount('heap'),
@@ -74,6 +76,25 @@ test('garbage is collected instead of raising the pressure, and a node far from 
   assert.deepEqual([await node.after(5000), node.collections], ['normal', 0]);
   node.garbage = { process: 170, heap: 75 };
   assert.deepEqual([await node.after(5000), node.collections, node.changes], ['normal', 1, []]);
+});
+
+test('garbage may pile up only on a node of at least 1 GiB, and only in the first third of its limit', async () => {
+  assert.equal(new Node({ limit: 1023 }).allowsGarbage, false);
+  const node = new Node({ limit: 1024 });
+  const allowed: boolean[] = [];
+  for (const [live, garbage] of [
+    [50, 280],
+    [50, 300],
+    [50, 0],
+    [350, 0],
+  ] as const) {
+    node.live.process = live;
+    node.garbage.process = garbage;
+    node.budget.allocated(8 * MIB);
+    await node.after(10);
+    allowed.push(node.allowsGarbage);
+  }
+  assert.deepEqual(allowed, [true, false, true, false]);
 });
 
 test('the pressure follows live memory up, and falls only well below where it rose', async () => {

@@ -15,6 +15,7 @@ test('the young generation may grow only while collections are frequent', () => 
     onCollection: (listener) => (collected = listener),
     configure: () => undefined,
     allowGrowth: (isAllowed) => changes.push(isAllowed),
+    allowGarbage: () => undefined,
   });
   const changesWith = (collections: number, pauseMs: number): boolean[] => {
     for (let i = 0; i < collections; i++) {
@@ -42,6 +43,7 @@ test('V8 is configured once: after the start, at the first full collection, or a
       onCollection: (listener) => (collected = listener),
       configure: () => calls++,
       allowGrowth: () => undefined,
+      allowGarbage: () => undefined,
     });
     for (let i = 0; i < count; i++) collected(isFull);
     assert.equal(calls, isEarly ? 1 : 0);
@@ -49,6 +51,43 @@ test('V8 is configured once: after the start, at the first full collection, or a
     collected(true);
     assert.equal(calls, 1);
   }
+});
+
+test('V8 learns of room for garbage only after the start, and then of each change', () => {
+  const runtime = new FakeRuntime();
+  const changes: boolean[] = [];
+  const report = tuneV8(runtime, {
+    onCollection: () => undefined,
+    configure: () => undefined,
+    allowGrowth: () => undefined,
+    allowGarbage: (isAllowed) => changes.push(isAllowed),
+  });
+  for (const hasRoom of [true, false, true]) report(hasRoom);
+  assert.deepEqual(changes, []);
+  runtime.advance(60_000);
+  for (const hasRoom of [true, false, false, true]) report(hasRoom);
+  assert.deepEqual(changes, [true, false, true]);
+});
+
+test('a running V8 collects its heap less often while garbage is allowed, and as before afterwards', () => {
+  const program = `
+    import { GCProfiler } from 'node:v8';
+    import { V8 } from './src/node/v8-tuning.ts';
+    const fullCollections = (isAllowed) => {
+      V8.allowGarbage(isAllowed);
+      const profiler = new GCProfiler();
+      profiler.start();
+      // Like the records in a cache, each buffer lives long enough to reach the old generation. Its pages stay unused.
+      const kept = [];
+      for (let i = 0; i < 2000; i++) kept[i % 100] = Buffer.allocUnsafeSlow(2 ** 20);
+      return profiler.stop().statistics.filter(({ gcType }) => gcType === 'MarkSweepCompact').length;
+    };
+    console.log(JSON.stringify([false, true, false].map(fullCollections)));`;
+  // The first option is the launcher's. With the others, the counts don't depend on the speed of V8's threads.
+  const options = ['--initial-old-space-size=192', '--single-threaded-gc', '--input-type=module'];
+  const output = execFileSync(process.execPath, [...options, '-e', program], { encoding: 'utf8' });
+  const [before, allowed, after] = JSON.parse(output) as [number, number, number];
+  assert.ok(2 * allowed < Math.min(before, after), output);
 });
 
 test('V8 follows its option for the growth of the young generation while it runs', () => {

@@ -1,10 +1,8 @@
 /**
- * Keeps large buffers for reuse. V8 collects the whole heap after every 64 MiB of new buffers, which costs several times
- * as much as copying those bytes. So a buffer that a large message only passes through comes from here. Spare buffers
- * are held weakly: the next full collection frees them, so they need no share of the memory budget.
- *
- * V8's option to count buffers towards the heap's limit would avoid those collections too, but a node then keeps some
- * 200 MiB more. Records are not reused, because readers keep views of them.
+ * Keeps large buffers for reuse. New buffers make V8 collect the whole heap, on a small node after every 64 MiB, which
+ * costs several times as much as copying those bytes. So a buffer that a large message only passes through comes from
+ * here. Spare buffers are held weakly: the next full collection frees them, so they need no share of the memory budget.
+ * Records are not reused, because readers keep views of them.
  */
 import { cacheBytes } from '../platform/memory-limit.ts';
 

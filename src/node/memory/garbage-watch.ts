@@ -16,7 +16,9 @@ const IDLE_SHARE = 0.05;
  * A node that works collects when it has grown by this much since the last time. Each collection delays some messages.
  */
 const GROWTH_BYTES = 24 * 2 ** 20;
-/** A node that holds more is left to V8, whose own limit then follows the heap. Its collections take longer, too. */
+/** An idle node collects when it has grown by this much, however large it is and however brief its work was. */
+const IDLE_GROWTH_BYTES = 64 * 2 ** 20;
+/** A working node that holds more is left to V8, whose own limit then follows the heap. Its collections take longer, too. */
 const MAX_HELD_BYTES = 128 * 2 ** 20;
 
 export interface GarbageWatchOptions {
@@ -60,13 +62,17 @@ export class GarbageWatch {
   #fellIdle({ spentMs, periodMs }: { readonly spentMs: number; readonly periodMs: number }): boolean {
     const isIdle = spentMs < periodMs * IDLE_SHARE;
     if (!isIdle) this.#workMs += spentMs;
-    if (!isIdle || this.#workMs < GARBAGE_WORK_MS) return false;
+    if (!isIdle || (this.#workMs < GARBAGE_WORK_MS && this.#grownBytes() <= IDLE_GROWTH_BYTES)) return false;
     this.#workMs = 0;
     return true;
   }
 
   #hasGrown(): boolean {
-    return this.#leastBytes <= MAX_HELD_BYTES && this.#options.heldBytes() - this.#leastBytes > GROWTH_BYTES;
+    return this.#leastBytes <= MAX_HELD_BYTES && this.#grownBytes() > GROWTH_BYTES;
+  }
+
+  #grownBytes(): number {
+    return this.#options.heldBytes() - this.#leastBytes;
   }
 
   #collect(): void {

@@ -49,12 +49,19 @@ const LARGEST_HEAP_TO_STOP_FOR = 192 * MIB;
 const EARLY_COLLECTION = { from: -1, growth: 0.5 };
 /** Requests for less memory than this are never refused. */
 const SMALL_BYTES = MIB;
+/**
+ * V8 may put off collections only on a large node that uses a small share of its limit, garbage included. So the extra
+ * garbage is gone well before half of the limit is used, where a restore begins to save memory.
+ */
+const ROOM_FOR_GARBAGE = { minLimitBytes: 1024 * MIB, maxUsedShare: 1 / 3 };
 
 export interface MemoryGuardOptions {
   readonly meter: MemoryMeter;
   readonly budget: MemoryBudget;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Called after each reading, with whether V8 may let dead buffers pile up. */
+  readonly allowGarbage?: ((hasRoom: boolean) => void) | undefined;
 }
 
 export class MemoryGuard implements NodeMemory {
@@ -162,8 +169,14 @@ export class MemoryGuard implements NodeMemory {
     if (isRise || this.#hasGrownMuch(depth)) this.#collectIfDue(COLLECTION_PAUSE.rise);
     else if (this.#pressure !== 'normal') this.#collectIfDue(COLLECTION_PAUSE.fall);
     this.#options.budget.pressure = this.#pressure;
+    this.#options.allowGarbage?.(this.#hasRoomForGarbage(used));
     this.#announce(used);
     return depth;
+  }
+
+  #hasRoomForGarbage(used: MemoryAmounts): boolean {
+    const limit = this.limits.process;
+    return limit >= ROOM_FOR_GARBAGE.minLimitBytes && used.process < limit * ROOM_FOR_GARBAGE.maxUsedShare;
   }
 
   /**
