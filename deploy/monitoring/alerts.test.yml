@@ -519,3 +519,18 @@ tests:
             exp_annotations:
               summary: 'No backup into /backups on b1 has succeeded for over a day'
               runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+  - name: MillraceCondition
+    interval: 1m
+    input_series:
+      - series: 'millrace_condition{instance="n1", code="no_consumer", severity="warn", account="A", stream="S"}'
+        values: '1x2 stale'
+      - series: 'millrace_condition{instance="n2", code="no_consumer", severity="warn", account="A", stream="S"}'
+        values: '_x3 1x7'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MillraceCondition
+        exp_alerts:
+          - exp_labels: { severity: warning, code: no_consumer, account: A, stream: S }
+            exp_annotations:
+              summary: 'A > S has the condition no_consumer: run "millrace server check"'
+              runbook_url: http://localhost:9090/user/docs/troubleshooting.md#troubleshooting

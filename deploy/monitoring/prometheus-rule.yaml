@@ -204,6 +204,14 @@ spec:
           annotations:
             summary: Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again
             runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+        - alert: MillraceCondition
+          expr: max by (job, namespace, code, account, stream, consumer) (millrace_condition{severity!="note", code=~"redelivering|timing_out_in_buffers|out_of_attempts|filter_unmatched|no_consumer|stream_dropped|sessions_abandoned"})
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ $labels.account }}{{ with $labels.stream }} > {{ . }}{{ end }}{{ with $labels.consumer }} > {{ . }}{{ end }} has the condition {{ $labels.code }}: run "millrace server check"'
+            runbook_url: http://localhost:9090/user/docs/troubleshooting.md#troubleshooting
         - alert: MillraceJobHeld
           expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_held_seconds) > 1800
           labels:

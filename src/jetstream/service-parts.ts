@@ -5,7 +5,7 @@ import type { NodeMemory } from '../base/memory/memory-pressure.ts';
 import type { Runtime } from '../base/runtime.ts';
 import type { ClusterNode } from '../cluster/index.ts';
 import type { BatchLimits } from '../stream/index.ts';
-import type { AccountLimits, ServerLimits } from '../api/index.ts';
+import type { AccountLimits, ApiConditions, ServerLimits } from '../api/index.ts';
 import type { RefusalCounts } from '../server/index.ts';
 import type { Router, TurnEnd } from '../router/index.ts';
 import type { AckBorders } from './consume/ack-borders.ts';
@@ -58,6 +58,7 @@ export interface JetStreamServiceOptions {
   readonly batchLimits: Partial<BatchLimits>;
   /** Counts refused publishes. */
   readonly refusals: RefusalCounts;
+  readonly conditions: ApiConditions;
 }
 
 /** The stream holder and the request side both use these. */

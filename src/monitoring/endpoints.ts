@@ -111,7 +111,10 @@ export class MonitoringEndpoints {
       ['/subscriptionsz', subscriptions],
       ['/jsz', (query) => document(jsz(sources, query))],
       ['/healthz', (query) => this.#health(query)],
-      ['/conditionz', async () => document({ ...this.#head(), ...(await conditionz(sources)) })],
+      [
+        '/conditionz',
+        async (query) => document({ ...this.#head(), ...(await conditionz(sources, query.text('stream'))) }),
+      ],
       ['/accountz', (query) => document(accountz(sources, query))],
       ['/accstatz', (query) => document(accstatz(sources, query))],
       ['/raftz', (query) => this.#raft(query)],

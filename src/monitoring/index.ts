@@ -6,6 +6,8 @@
  * the tables in prometheus/ say how to read each metric, and prom-client writes the text, one family at a time. Only
  * the histograms are updated as things happen. A test fails for a metric that is on no dashboard and in no rule.
  *
+ * conditions/ decides what is in trouble, for all of them and for the JetStream API.
+ *
  * history/ samples rates and backlogs from the server's start, and the rest of the console is loaded by its first
  * request. Each node reports the streams that it leads (console/views.ts), and the one that serves the page combines
  * them (console/gathering.ts). Actions go to the JetStream API as the user who is logged in (console/user-session.ts).
@@ -13,6 +15,7 @@
  */
 import type { MonitoringServer } from './http.ts';
 
+export { apiConditions } from './conditions/index.ts';
 export { ConsoleEntry } from './console-entry.ts';
 export { MonitoringEndpoints } from './endpoints.ts';
 export type { ConnectionFacts } from './connection-facts.ts';

@@ -6,7 +6,13 @@
 import type { MqttSessionCounts } from '../base/api/mqtt-session-api.ts';
 import type { LevelStatus } from '../cluster/index.ts';
 import type { Termination } from '../console/shapes.ts';
-import type { ConsumerAges, ConsumerInspection, ConsumerProgress, DroppedMessages } from '../consumer/index.ts';
+import type {
+  ConsumerAges,
+  ConsumerInfo,
+  ConsumerInspection,
+  ConsumerProgress,
+  DroppedMessages,
+} from '../consumer/index.ts';
 import type { ScrubStatus, StoreUsage } from '../raft/index.ts';
 import type { LoginRefusal, PublishRefusal } from '../server/index.ts';
 import type { StreamSummary } from '../jetstream/index.ts';
@@ -142,6 +148,7 @@ export interface ReplicaLoad extends StreamSummary {
   consumers(): Iterable<ConsumerLoad>;
   /** Like `consumers`, but as the leader last recorded them, which every replica knows. */
   recordedConsumers(): Iterable<ConsumerLoad>;
+  loadOf(consumer: ConsumerInfo): ConsumerLoad;
   /** Like `consumers`, but only the few figures for charts, of all consumers or of the one named. */
   progress(consumer?: string): Iterable<ConsumerProgress>;
   /** The reasons for which this server has refused publishes as the leader, unless they were the publisher's choice. */

@@ -158,7 +158,7 @@ function metaLeader(cluster: ClusterNode | undefined): string | undefined {
   return contactProblem(cluster, status) === undefined ? status.leader : undefined;
 }
 
-export function streamLoad(node: RunningJetStream, assignment: StreamAssignment): StreamLoad {
+function streamLoad(node: RunningJetStream, assignment: StreamAssignment): StreamLoad {
   const { account, name, storage, members, group, createdUs } = assignment;
   const { cluster, service } = node;
   const local = service.streams.get(group);
@@ -201,6 +201,7 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     origins: leads ? originLoads(local) : NO_ORIGINS,
     consumers: () => consumerLoads(local, consumers.led()),
     recordedConsumers: () => consumerLoads(local, recordedInfos(local)),
+    loadOf: (info: ConsumerInfo) => consumerLoad(local, info),
     progress: (consumer?: string) => consumers.progress(consumer),
     refusals: () =>
       [...instance.refusals]
@@ -279,7 +280,7 @@ function originLoads({ instance, sourcing }: LocalStream): readonly OriginLoad[]
   }));
 }
 
-export function consumerLoad(local: LocalStream, info: ConsumerInfo): ConsumerLoad {
+function consumerLoad(local: LocalStream, info: ConsumerInfo): ConsumerLoad {
   const { assignment, instance, consumers, leaderSinceUs = 0 } = local;
   const isOfBroker = assignment.name.startsWith(MQTT_STREAM_PREFIX);
   const nowUs = instance.runtime.wallUs();

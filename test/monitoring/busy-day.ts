@@ -40,6 +40,8 @@ async function useStreams(scene: Scene): Promise<void> {
   await scene.work('-NAK {"delay":40000000000}', 1);
   await scene.stream('SINGLE', { storage: 'memory', max_msgs: 10, max_bytes: 10_000, discard: 'new' });
   await scene.publish('SINGLE', 11);
+  await scene.stream('UNREAD', { num_replicas: 3, retention: 'workqueue', max_msgs: 1 });
+  await scene.publish('UNREAD', 2);
   await scene.stream('COPY', { mirror: { name: 'MISSING' } });
   await scene.stream('READ', { num_replicas: 3, allow_direct: true, metadata: { 'millrace.reads': 'linearizable' } });
   await scene.publish('READ');

@@ -12,7 +12,7 @@ import {
   stuckSeconds,
 } from '../../src/monitoring/conditions/index.ts';
 import { forOlderPeer, fromOlderPeer } from '../../src/monitoring/console/older-rows.ts';
-import type { ConsumerLoad, LoadSources, ReplicaLoad, StorageLoad } from '../../src/monitoring/loads.ts';
+import type { ConsumerLoad, LoadSources, MqttLoad, ReplicaLoad, StorageLoad } from '../../src/monitoring/loads.ts';
 import { consumerLoad, loads, NOW_US, replicaLoad, sources, streamLoad } from './fixture.ts';
 
 const ago = (seconds: number): number => NOW_US - seconds * 1e6;
@@ -132,6 +132,16 @@ test('a node warns before its disk, its store or an account is full, and before 
   assert.deepEqual(of({ isFull }), ['storage_full']);
   assert.deepEqual(of({ isFull, fullness: { file: 0, memory: undefined } }), [], 'memory storage is turned off');
   assert.deepEqual(of({}, { certificateSecondsLeft: () => ({ client: 86_400 }) }), ['certificate_expiring']);
+});
+
+test('abandoned MQTT sessions are a condition of their account', () => {
+  const counts = { connected: 1, absent: 3, abandonedForMs: 40 * 86_400_000 };
+  const sessionCounts = () => ['A', 'B'].map((account, at) => ({ account, abandoned: 2 * at, ...counts }));
+  const conditions = nodeConditions(node({}, { mqtt: () => ({ sessionCounts }) as unknown as MqttLoad }), []);
+  assert.deepEqual(
+    conditions.map(({ account, label }) => [account, label]),
+    [['B', '2 sessions of account B abandoned for up to 40d']],
+  );
 });
 
 test("a stream shares its leader's shortage of its own storage, and that of its own account", () => {

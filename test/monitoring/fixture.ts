@@ -200,6 +200,7 @@ export function replicaLoad(more: Partial<ReplicaLoad> = {}): ReplicaLoad {
     followers: [],
     strandedJobs: () => undefined,
     refusals: () => [],
+    loadOf: ({ name }) => consumerLoad(name),
     origins: [],
     consumers: () => [],
     recordedConsumers: () => [],

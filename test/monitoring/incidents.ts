@@ -137,7 +137,7 @@ const OF_WORKERS: readonly Incident[] = [
   },
   {
     title: 'a worker hangs, but its library keeps fetching',
-    fires: ['ConsumerStuck', 'ConsumerRedelivers'],
+    fires: ['ConsumerStuck', 'ConsumerRedelivers', 'Condition'],
     async play(scene) {
       await scene.queue(50, {}, { ack_wait: 10 * NS_PER_S });
       await scene.minutes(17, () => Promise.all([scene.work(), scene.publish('Q')]));
@@ -215,6 +215,18 @@ const OF_WORKERS: readonly Incident[] = [
       await scene.work('+ACK');
       await scene.minutes(16);
       await restartLeader(scene.stage, 'Q');
+    },
+  },
+  {
+    title: 'jobs match no consumer, and a limit removes some of them',
+    fires: ['Condition'],
+    async play(scene) {
+      await scene.stream('Q', { subjects: ['jobs.*'], retention: 'workqueue', max_msgs: 3 });
+      await scene.stage.addConsumer('Q.w', { filter_subject: 'jobs.mail' });
+      await scene.publish('jobs.mails', 5);
+      await scene.minutes(6);
+      await scene.call('STREAM.PURGE.Q');
+      await scene.minutes(9);
     },
   },
   {
@@ -595,6 +607,15 @@ const OF_CLIENTS: readonly Incident[] = [
     async play(scene) {
       await scene.sleepingLamp();
       await scene.minutes(8);
+    },
+  },
+  {
+    title: 'the session of a retired device expires',
+    fires: [],
+    world: { mqtt: 'max_session_expiry: "2m"' },
+    async play(scene) {
+      await scene.sleepingLamp();
+      await scene.minutes(4);
     },
   },
   {

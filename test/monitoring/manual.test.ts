@@ -1,8 +1,9 @@
-/** The table of metrics in the manual must match the code. `UPDATE=1` rewrites it, for `npm run format` to lay out. */
+/** The manual's metrics and conditions must match the code. `UPDATE=1` rewrites them, for `npm run format` to lay out. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CONDITIONS } from '../../src/base/api/conditions.ts';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
 import { readManualPage } from '../harness/manual-page.ts';
 
@@ -22,4 +23,19 @@ test('docs/monitoring.md lists every metric with its type, labels and meaning', 
       text.replace(TABLE, () => table),
     );
   else assert.equal(TABLE.exec(text)?.[0], table);
+});
+
+test('docs/troubleshooting.md lists every condition with its cure', () => {
+  const file = join(page, '..', 'troubleshooting.md');
+  const groups = { Consumers: CONDITIONS.consumer, Streams: CONDITIONS.stream, 'Nodes and accounts': CONDITIONS.node };
+  const sections = Object.entries(groups).map(([title, rows]) => {
+    const items = Object.entries<readonly string[]>(rows).map(
+      ([code, [, , advice]]) => `- \`${code}\`: ${advice!.replace('{error}', '')}\n`,
+    );
+    return `## ${title}\n\n${items.join('')}`;
+  });
+  const text = readManualPage(file);
+  const expected = text.slice(0, text.indexOf('## Consumers')) + sections.join('\n');
+  if (process.env['UPDATE'] === '1') writeFileSync(file, expected);
+  else assert.deepEqual(text.split(/\s+/), expected.split(/\s+/));
 });

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { type ConditionCode, CONDITIONS } from '../../src/base/api/conditions.ts';
 import { FAMILIES } from '../../src/monitoring/prometheus/index.ts';
-import { ALERTS } from './alert-rules.ts';
+import { alertRule, ALERTS } from './alert-rules.ts';
 import { DASHBOARDS } from './dashboards.ts';
 import { readExposition } from './exposition-rules.ts';
 import { sources, withMonitoring } from './fixture.ts';
@@ -78,13 +79,53 @@ test('every alert names metrics and labels that there are', () => {
   for (const { name, expr } of ALERTS) check(expr, name);
 });
 
+test('every condition has an alert of its own, or is one of those of MillraceCondition', () => {
+  const ownAlerts: Partial<Record<ConditionCode, string>> = {
+    message_unreadable: 'MessageUnreadable',
+    dead_letters_failing: 'DeadLettersFailing',
+    messages_dropped: 'MessagesDropped',
+    device_messages_dropped: 'MqttMessagesDropped',
+    order_window_full: 'OrderWindowAlmostFull',
+    ack_limit: 'ConsumerStuck',
+    no_worker: 'ConsumerStuck',
+    keys_blocked: 'MessagesWait',
+    no_acks: 'ConsumerStuck',
+    job_held: 'JobHeld',
+    stuck: 'ConsumerStuck',
+    no_leader: 'StreamsWithoutLeader',
+    leader_silent: 'MemberOffline',
+    replica_offline: 'ReplicasBehind',
+    replica_silent: 'ReplicasBehind',
+    replica_behind: 'ReplicasBehind',
+    mirror_stopped: 'MirrorStopped',
+    origin_failing: 'MirrorFailing',
+    origin_behind: 'MirrorBehind',
+    stream_almost_full: 'StreamAlmostFull',
+    publishes_refused: 'PublishesRefused',
+    node_silent: 'ServerDown',
+    node_unhealthy: 'Unhealthy',
+    replicas_unhealthy: 'Unhealthy',
+    memory_short: 'MemoryHigh',
+    storage_full: 'StorageFull',
+    disk_almost_full: 'DiskAlmostFull',
+    store_almost_full: 'StorageAlmostFull',
+    account_almost_full: 'AccountAlmostFull',
+    certificate_expiring: 'CertificateExpiring',
+  };
+  for (const name of Object.values(ownAlerts)) alertRule(`Millrace${name}`);
+  const rows = Object.values(CONDITIONS).flatMap((group) => Object.entries<readonly string[]>(group));
+  const others = rows.filter(([code, [severity]]) => severity !== 'note' && !(code in ownAlerts));
+  const listed = /code=~"(.*?)"/.exec(alertRule('MillraceCondition').expr)![1]!.split('|');
+  assert.deepEqual(listed.sort(), others.map(([code]) => code).sort());
+});
+
 test('no alert mixes the series of two installations', () => {
   for (const { name, expr } of ALERTS)
     assert.doesNotMatch(expr, /\b(?:sum|max|min|count|avg)\b(?! by \(job, namespace\b)/, name);
 });
 
 test('every alert leads to a section of the manual', () => {
-  const sections = ['docs/operations.md', 'docs/recovery.md'].flatMap((page) =>
+  const sections = ['docs/operations.md', 'docs/recovery.md', 'docs/troubleshooting.md'].flatMap((page) =>
     Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.+)$/gm), ([, title]) => {
       const anchor = title!.toLowerCase().replace(/[^\w\- ]/g, '');
       return `http://localhost:9090/user/${page}#${anchor.replaceAll(' ', '-')}`;

@@ -1,4 +1,4 @@
-/** Follows docs/troubleshooting.md on a cluster, from each planted incident to its cause. */
+/** Follows docs/diagnosis.md on a cluster, from each planted incident to its cause. */
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -9,6 +9,7 @@ import { NS_PER_US } from '../../base/time/units.ts';
 import type { StreamIndex } from '../../stream/index.ts';
 import { failure, isEmptyBody, success } from '../call.ts';
 import type { Call, Endpoint, StreamCall } from '../call.ts';
+import { asksForConditions, withConditions } from '../with-conditions.ts';
 import { describeConsumer } from './consumer-answers.ts';
 
 export const CONSUMER_INFO: Endpoint = {
@@ -23,7 +24,8 @@ export const CONSUMER_INFO: Endpoint = {
   async handle(call) {
     const info = await call.consumers.countedInfo(call.args[1]!);
     if (info === undefined) return failure(CONSUMER_NOT_FOUND);
-    const answer: { readonly millrace?: object } = describeConsumer(call, info);
+    const conditions = asksForConditions(call) && call.backend.conditions.ofConsumers(call.assignment.group)(info);
+    const answer: { readonly millrace?: object } = withConditions(describeConsumer(call, info), conditions);
     const wanted = parseWholeNumber(headerValue(call.request.headers, OPEN_JOBS_HEADER) ?? '');
     const stranded = (info.workers?.numExhausted ?? 0) + (info.jobs?.numDead ?? 0);
     if (!(wanted > 0) || info.numAckPending + stranded === 0) return success(answer);

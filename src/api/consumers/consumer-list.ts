@@ -6,6 +6,7 @@ import type { ConsumerInfo } from '../../consumer/index.ts';
 import type { ApiBackend } from '../backend.ts';
 import { clampOffset, decodeOptionalBody, failure, flawOf, pageOf, success } from '../call.ts';
 import type { Endpoint } from '../call.ts';
+import { asksForConditions, withConditions } from '../with-conditions.ts';
 import { describeConsumer } from './consumer-answers.ts';
 import { CONSUMERS_REQUEST, EMPTY_PAGE } from './consumer-names.ts';
 
@@ -35,7 +36,8 @@ export const CONSUMER_LIST: Endpoint = {
       meter = new SliceMeter();
     }
     const { page, limit } = pageOf(known, CONSUMERS_PER_PAGE);
-    const consumers = page.map((info) => describeConsumer(call, info, true));
+    const judge = asksForConditions(call) && call.backend.conditions.ofConsumers(call.assignment.group);
+    const consumers = page.map((info) => withConditions(describeConsumer(call, info, true), judge && judge(info)));
     return success({ total: names.length, offset, limit, consumers });
   },
 };

@@ -172,10 +172,10 @@ export async function askForStreamInfo(
   backend: ApiBackend,
   assignment: StreamAssignment,
   timeoutMs: number,
+  headers: Buffer = Buffer.alloc(0),
 ): Promise<Record<string, unknown> | undefined> {
-  const none = Buffer.alloc(0);
   const subject = `$JS.API.STREAM.INFO.${assignment.name}`;
-  const request = { account: assignment.account, subject, headers: none, body: none };
+  const request = { account: assignment.account, subject, headers, body: Buffer.alloc(0) };
   const answer = await backend.askStreamLeader(assignment, request, timeoutMs);
   if (answer === undefined) return undefined;
   const info = JSON.parse(answer.body.toString()) as Record<string, unknown>;

@@ -7,6 +7,7 @@ import { runInSlices } from '../../base/concurrency/slices.ts';
 import { decodeOptionalBody, failure, flawOf, success } from '../call.ts';
 import type { Answer, Endpoint, StreamCall } from '../call.ts';
 import { measureLongJson, writeLongJson } from '../long-json.ts';
+import { asksForConditions, withConditions } from '../with-conditions.ts';
 import { alternatesJson, streamInfoJson } from './stream-info-json.ts';
 import type { StateDetails } from './stream-wire.ts';
 
@@ -70,10 +71,11 @@ async function describe(call: StreamCall): Promise<Answer> {
 
 function infoJson(call: StreamCall, details: StateDetails, state?: StreamState): object {
   const { backend, assignment } = call;
-  return {
+  const info = {
     ...streamInfoJson(backend, assignment, call, details, state),
     alternates: alternatesJson(backend, assignment),
   };
+  return withConditions(info, asksForConditions(call) && backend.conditions.ofStream(assignment.group));
 }
 
 /** Subjects can have any length, so the text of their page is measured before memory is asked for it. */

@@ -5,7 +5,9 @@
  */
 import { int, subjectText } from '../../base/api/api-decoder.ts';
 import { SERVER_LEVEL_KEY, SERVER_VERSION_KEY } from '../../base/api/asset.ts';
+import { CONDITIONS_HEADER } from '../../base/api/conditions.ts';
 import type { NodeId } from '../../base/brand.ts';
+import { withHeader } from '../../base/headers/header-block.ts';
 import { isMajority } from '../../base/majority.ts';
 import { waitAtMost } from '../../base/runtime.ts';
 import { SICK_NODE_ANSWER_MS } from '../../base/time-limits.ts';
@@ -16,6 +18,7 @@ import { clampOffset, decodeOptionalBody, failure, pageOf, success } from '../ca
 import type { Endpoint } from '../call.ts';
 import { GATHER_TIMEOUT_MS } from '../time-limits.ts';
 import { peerId } from '../wire.ts';
+import { asksForConditions } from '../with-conditions.ts';
 import { askForStreamInfo, assignedConfig } from './stream-info-json.ts';
 import { streamsWithSubject } from './stream-names.ts';
 import { streamConfigJson, UNKNOWN_STATE_JSON } from './stream-wire.ts';
@@ -23,6 +26,7 @@ import { streamConfigJson, UNKNOWN_STATE_JSON } from './stream-wire.ts';
 type Info = Record<string, unknown>;
 
 const STREAMS_PER_PAGE = 256;
+const WITH_CONDITIONS = withHeader(Buffer.alloc(0), `${CONDITIONS_HEADER}: true`);
 
 const REQUEST = { rootType: 'JSApiStreamListRequest', fields: { offset: int, subject: subjectText } } as const;
 
@@ -41,7 +45,7 @@ export const STREAM_LIST: Endpoint = {
     const offset = clampOffset(body.value.offset, matching.length);
     const { page, limit } = pageOf(matching.slice(offset, offset + STREAMS_PER_PAGE), STREAMS_PER_PAGE);
     const { backend } = call;
-    const infos = await gatherInfos(backend, page);
+    const infos = await gatherInfos(backend, page, asksForConditions(call) ? WITH_CONDITIONS : undefined);
     const missing = page.filter((_, index) => infos[index] === undefined).map(({ name }) => name);
     return success({
       total: matching.length,
@@ -54,11 +58,15 @@ export const STREAM_LIST: Endpoint = {
 };
 
 /** Waits only briefly for a stream that is deleted meanwhile, or that depends on sick nodes or a cut link. */
-async function gatherInfos(backend: ApiBackend, page: readonly StreamAssignment[]): Promise<(Info | undefined)[]> {
+async function gatherInfos(
+  backend: ApiBackend,
+  page: readonly StreamAssignment[],
+  headers?: Buffer,
+): Promise<(Info | undefined)[]> {
   const infos = new Map<StreamAssignment, Info | undefined>();
   const asked = page.filter((stream) => mayHaveLeader(backend, stream));
   const ask = async (stream: StreamAssignment): Promise<void> => {
-    infos.set(stream, await askForStreamInfo(backend, stream, GATHER_TIMEOUT_MS));
+    infos.set(stream, await askForStreamInfo(backend, stream, GATHER_TIMEOUT_MS, headers));
   };
   const answered = Promise.all(asked.map(ask)).then(() => undefined);
   for (;;) {

@@ -52,12 +52,13 @@ export class ConditionList {
   }
 }
 
-/** Builds the document `/conditionz`. It yields to other work in between. */
-export async function conditionz(sources: MonitoringSources): Promise<ReturnType<ConditionList['end']>> {
+/** Builds the document `/conditionz`, for all streams or for those named `only`. It yields to other work in between. */
+export async function conditionz(sources: MonitoringSources, only = ''): Promise<ReturnType<ConditionList['end']>> {
   const list = new ConditionList(sources);
   const slice = new SliceClock(sources.runtime);
   for (const stream of sources.streams()) {
     if (slice.isOver()) await slice.next();
+    if (only !== '' && only !== stream.name) continue;
     list.addStream(stream);
     for (const load of stream.replica?.consumers() ?? []) {
       if (slice.isOver()) await slice.next();

@@ -32,6 +32,10 @@ export function nodeConditions(sources: MonitoringSources, replicas: readonly st
     pressure !== 'normal' && condition('memory_short', { pressure }, pressure === 'critical' ? 'bad' : 'warn'),
     ...roomConditions(sources),
     ...certificateConditions(sources),
+    ...(sources.mqtt()?.sessionCounts() ?? []).map(({ account, abandoned, abandonedForMs }) => {
+      const values = { account, sessions: formatCountOf(abandoned, 'session'), age: formatAge(abandonedForMs) };
+      return abandoned > 0 && { ...condition('sessions_abandoned', values), account };
+    }),
   ]);
 }
 

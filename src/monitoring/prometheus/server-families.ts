@@ -12,6 +12,12 @@ export const SERVER_FAMILIES: readonly Family[] = [
       () => 1,
     ],
   }),
+  ...perRow(['code', 'severity', 'account', 'stream', 'consumer'], conditions, {
+    millrace_condition: [
+      'Always 1; a condition of this server, or of a stream or consumer that it leads. At most 50 of each kind.',
+      () => 1,
+    ],
+  }),
   ...perServer({
     millrace_healthy: [
       '1 if /healthz answers 200.',
@@ -87,6 +93,10 @@ export const SERVER_FAMILIES: readonly Family[] = [
     ],
   }),
 ];
+
+function conditions({ survey }: Scrape): Labelled<undefined>[] {
+  return survey.conditions.map((labels) => [labels, undefined]);
+}
 
 function versions({ sources }: Scrape): Labelled<undefined>[] {
   const [version = '', commit = ''] = sources.version.split('+');

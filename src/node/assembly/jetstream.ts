@@ -17,6 +17,7 @@ import type {
 import { AckBorders, JetStreamService, type StreamFactories, WHOLE_API } from '../../jetstream/index.ts';
 import type { ServerLogger } from '../../logging/index.ts';
 import { keepableBytes } from '../../storage/index.ts';
+import { apiConditions, type MonitoringSources } from '../../monitoring/index.ts';
 import type { OpenNode } from './node.ts';
 import type { ServerState } from './server-state.ts';
 
@@ -42,6 +43,7 @@ export interface JetStreamParts {
   readonly budget: StorageBudget | undefined;
   /** Counts refused publishes. */
   readonly refusals: RefusalCounts;
+  readonly sources: MonitoringSources;
 }
 
 /**
@@ -107,6 +109,7 @@ export function createJetStream(
     hasFileLimit: jetStream === undefined || jetStream.maxFileBytes !== undefined,
     batchLimits: limits.batch,
     refusals: parts.refusals,
+    conditions: apiConditions(parts.sources),
   });
   parts.accounts.follow({
     accountChanged: ({ name, jetStream: settings, imports }) => {

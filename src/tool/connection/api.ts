@@ -5,6 +5,7 @@
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
 import { CALL_OVERDUE } from '../../base/api/api-errors.ts';
 import { IF_CREATED_HEADER, IF_MIRROR_HEADER } from '../../base/api/call-conditions.ts';
+import { CONDITIONS_HEADER } from '../../base/api/conditions.ts';
 import { ApiRefusal, describe, isNoResponders, ToolError } from '../failure.ts';
 
 /** How often a call is sent that the server refuses because it has waited too long behind others. */
@@ -39,6 +40,8 @@ export interface ApiOptions {
   /** Called with each request and each answer, for --trace. */
   readonly trace?: (line: string) => void;
   readonly condition?: Condition;
+  /** Sent with each request. */
+  readonly headers?: Headers;
 }
 
 /** The state of a stream that the sender expects the server to find (base/api/call-conditions.ts). */
@@ -69,6 +72,12 @@ export class ApiClient {
     return new ApiClient(this.connection, { ...this.#options, condition });
   }
 
+  /** Returns a client whose info and list calls also ask what is in trouble, if the server can tell. */
+  withConditions(): ApiClient {
+    if (!this.isOurs || this.connection.info?.headers !== true) return this;
+    return new ApiClient(this.connection, { ...this.#options, headers: { [CONDITIONS_HEADER]: 'true' } });
+  }
+
   /** Whether the server is Millrace: others refuse requests that ask for more than they know. */
   get isOurs(): boolean {
     const { go } = this.connection.info as { readonly go?: string };
@@ -93,8 +102,8 @@ export class ApiClient {
    */
   async request<T>(call: string, body?: unknown, further?: Headers): Promise<T & { readonly type: string }> {
     const payload = body === undefined ? '' : JSON.stringify(body);
-    const { condition } = this.#options;
-    const headers = (condition ?? further) && (await headersOf(condition, further));
+    const { condition, headers: usual } = this.#options;
+    const headers = (condition ?? usual ?? further) && (await headersOf(condition, { ...usual, ...further }));
     const options = { timeout: this.#timeoutMs, ...(headers && { headers }) };
     for (let attempt = 1; ; attempt++) {
       this.#trace(`>>> ${this.#prefix}.${call} ${payload}`);
@@ -141,7 +150,7 @@ export class ApiClient {
   }
 }
 
-async function headersOf(condition: Condition | undefined, further: Headers = {}): Promise<MsgHdrs> {
+async function headersOf(condition: Condition | undefined, further: Headers): Promise<MsgHdrs> {
   const made = (await import('@nats-io/transport-node')).headers();
   for (const [name, value] of Object.entries(further)) made.set(name, value);
   if (condition === undefined) return made;

@@ -1,5 +1,6 @@
 /** Formats the output of `consumer info`. */
 import type { ConsumerConfig, ConsumerInfo } from '@nats-io/jetstream';
+import { conditionFacts } from '../conditions.ts';
 import type { Fact, Output } from '../output/index.ts';
 import { clusterFacts, metadataFacts } from '../streams/info-text.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
@@ -17,6 +18,7 @@ export function consumerText(info: ConsumerInfo, output: Output): string {
     { title: 'Cluster', facts: clusterFacts(info.cluster) },
     { title: 'State', facts: state(info) },
     { title: 'Metadata', facts: metadataFacts(config.metadata) },
+    { title: 'Conditions', facts: conditionFacts(info) },
   ]);
 }
 

@@ -12,7 +12,7 @@ import { infoWithJobs, jobsText } from './open-jobs.ts';
 const JOBS_IN_INFO = 5;
 
 export const INFO = command({
-  summary: 'Show the configuration and state of a consumer',
+  summary: 'Show the configuration, state and conditions of a consumer',
   parameters: { stream: STREAM, consumer: NAME },
   examples: ['consumer info ORDERS worker'],
   run: async ({ stream, consumer }, context) => {

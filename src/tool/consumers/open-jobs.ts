@@ -90,7 +90,7 @@ export async function infoWithJobs(
 ): Promise<{ readonly info: InfoWithJobs; readonly jobs: readonly OpenJob[] | undefined }> {
   const api = await context.api();
   const headers = api.connection.info?.headers === true ? { [OPEN_JOBS_HEADER]: String(limit) } : undefined;
-  const info = await api.request<InfoWithJobs>(`CONSUMER.INFO.${path}`, undefined, headers);
+  const info = await api.withConditions().request<InfoWithJobs>(`CONSUMER.INFO.${path}`, undefined, headers);
   const listed = info.millrace?.open_jobs?.concat(info.millrace.stranded_jobs ?? []);
   const workers = await findWorkers(context, new Set(listed?.flatMap(({ worker }) => worker ?? [])));
   return { info, jobs: listed?.map((job) => ({ ...job, worker: workers.get(job.worker ?? '') })) };

@@ -1,22 +1,18 @@
-/** The command `server check` without a subcommand, which checks the server and its streams for a human reader. */
+/** The command `server check` without a subcommand, which tells a human reader what is in trouble. */
 import type { ConsumerInfo, JetStreamAccountStats, StreamInfo } from '@nats-io/jetstream';
+import { FAILING_CODES } from '../../base/api/conditions.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import { command } from '../command.ts';
+import { conditionsOf } from '../conditions.ts';
 import type { ApiClient, PartialList } from '../connection/index.ts';
 import { droppedOf } from '../consumers/dropped.ts';
 import type { Context } from '../context.ts';
-import { describe, isForbidden, ToolError } from '../failure.ts';
-import type { Column } from '../output/index.ts';
-import { integer, nonEmpty, text, withDefault, type Input } from '../parameters/index.ts';
+import { describe, isForbidden, ToolError, UsageError } from '../failure.ts';
+import type { Column, Output } from '../output/index.ts';
+import { flag, integer, nonEmpty, text, withDefault, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatBytes, formatCount, formatCountOf, formatDuration } from '../units.ts';
-
-interface Check {
-  readonly what: string;
-  readonly ok: boolean;
-  readonly detail: string;
-  /** A risk that the user may have chosen, and that fails no check. */
-  readonly warning?: string;
-}
+import { type Check, clusterChecks } from './cluster-check.ts';
 
 interface ApplyLevel {
   readonly level: number;
@@ -29,63 +25,105 @@ type AccountInfo = JetStreamAccountStats & { readonly apply_level?: ApplyLevel }
 
 const HOLDS = { older: 'runs an older version', setting: 'has hold_apply_level', down: 'is down' };
 
+const LISTS_AT_ONCE = 16;
+
 const CHECK_COLUMNS: readonly Column<Check>[] = [
   { title: 'Check', cell: ({ what }) => what },
   { title: '', cell: ({ ok, warning }) => (!ok ? 'FAILED' : warning === undefined ? 'ok' : 'warning') },
-  { title: 'Detail', cell: ({ detail, warning }) => (warning === undefined ? detail : `${detail}; ${warning}`) },
+  { title: 'Detail', cell: ({ detail, warning }) => joined([detail, warning]) },
 ];
 
 const LIMITS = {
   stream: nonEmpty(text('Check only this stream', { placeholder: 'STREAM' })),
   maxLag: withDefault(integer('Largest allowed lag of a replica, mirror or source, in messages'), 1000),
-  maxPending: integer('Also check consumers: most unprocessed messages'),
-  maxAckPending: integer('Also check consumers: most outstanding acks'),
+  maxPending: integer('Most unprocessed messages of a consumer'),
+  maxAckPending: integer('Most outstanding acks of a consumer'),
+  strict: flag('Fail for every condition that gets a warning'),
 } as const;
 
 type Limits = Input<typeof LIMITS>;
 
 export const CHECK = command({
-  summary: 'Check that the server answers, and that all streams have a leader and current replicas',
+  summary: 'Show what is in trouble, and what to do about it',
   details:
-    'The exit code is 1 if a check fails, as it does for 15 minutes after a limit has removed messages that a durable consumer had not finished. Earlier losses get a warning, and so do an unfinished upgrade, and a stream with one replica in a cluster.',
+    'A user of the system account sees all nodes and accounts, and others see their own streams and consumers. The exit code is 1 if a server or stream does not answer, a stream has no leader, a replica or origin is offline or too far behind, or a consumer has lost unfinished messages in the last 15 minutes. All other conditions get a warning. An unfinished upgrade, earlier losses and a stream with one replica get one too, but never fail.',
   parameters: LIMITS,
-  examples: ['server check', 'server check --stream ORDERS --max-pending 10000', 'server check --json'],
+  examples: [
+    'server check',
+    'server check --strict --user admin --password secret',
+    'server check --stream ORDERS --max-pending 10000',
+    'server check --json',
+  ],
   run: async (limits, context) => {
-    const checks = await runChecks(context, limits);
-    await context.output.document(checks, () => context.output.table(CHECK_COLUMNS, checks, ''));
+    const checks = (await runChecks(context, limits)).map((check) => judged(check, limits));
+    const { output } = context;
+    await output.document(checks, () => output.table(CHECK_COLUMNS, checks, '') + adviceText(checks, output));
     const failed = checks.filter(({ ok }) => !ok).length;
     if (failed > 0) throw new ToolError(`${failed} of ${checks.length} checks failed`);
   },
 });
+
+/** Puts the conditions into the check's result and texts. */
+function judged(check: Check, { strict }: Limits): Check {
+  const { ok, conditions = [] } = check;
+  // A check that has failed names these causes itself. Several nodes may report the same condition.
+  const added = conditions.filter(({ code }) => ok || !FAILING_CODES.has(code));
+  const labels = (isNote: boolean) =>
+    new Set(added.flatMap((each) => ((each.severity === 'note') === isNote ? each.label : [])));
+  const fails = conditions.some(({ code, severity }) => FAILING_CODES.has(code) || (strict && severity !== 'note'));
+  const warning = joined([check.warning, ...labels(false)]);
+  return {
+    ...check,
+    ok: ok && !fails,
+    detail: joined([check.detail, ...labels(true)]),
+    ...(warning !== '' && { warning }),
+  };
+}
+
+function joined(parts: readonly (string | undefined)[]): string {
+  return parts.filter(Boolean).join('; ');
+}
+
+function adviceText(checks: readonly Check[], output: Output): string {
+  const conditions = checks.flatMap((check) => check.conditions ?? []);
+  const facts = [...new Map(conditions.map(({ code, advice }) => [advice, [code, advice] as const])).values()];
+  return facts.length === 0 ? '' : `\n${output.facts([{ title: 'What to do', facts }])}`;
+}
 
 async function runChecks(context: Context, limits: Limits): Promise<readonly Check[]> {
   const connection = await context.connect();
   const begin = performance.now();
   await connection.flush();
   const answer = `answers in ${formatDuration(performance.now() - begin)}`;
+  const api = (await context.api()).withConditions();
+  if (api.isOurs && (connection.info as { readonly acc_is_sys?: boolean }).acc_is_sys === true) {
+    if (hasBounds(limits))
+      throw new UsageError('--max-pending and --max-ack-pending need a user of the account to check');
+    return clusterChecks(context, limits.stream);
+  }
   const checks: Check[] = [{ what: `server ${connection.info!.server_name}`, ok: true, detail: answer }];
   try {
-    const api = await context.api();
-    const { streams, storage, apply_level: level } = await api.request<AccountInfo>('INFO', { with_apply_level: true });
-    checks.push({
-      what: 'JetStream',
-      ok: true,
-      detail: `${formatCountOf(streams, 'stream')}, ${formatBytes(storage)}`,
-    });
-    if (level !== undefined) checks.push(checkLevel(level));
+    const info = await api.request<AccountInfo>('INFO', { with_apply_level: true });
+    const detail = `${formatCountOf(info.streams, 'stream')}, ${formatBytes(info.storage)}`;
+    checks.push({ what: 'JetStream', ok: true, detail, conditions: conditionsOf(info) });
+    if (info.apply_level !== undefined) checks.push(checkLevel(info.apply_level));
     const { found, silent } = await streamsOf(api, limits);
     checks.push(...silent.map((name) => unanswered(`stream ${name}`)));
-    for (const stream of found) {
-      checks.push(checkStream(stream, limits));
-      const hasLimits = (limits.maxPending ?? limits.maxAckPending) !== undefined;
-      checks.push(
-        ...(await (hasLimits ? consumerChecks(api, stream.config.name, limits) : dropChecks(context, stream))),
-      );
-    }
+    // The user has not asked for consumers, and may not be allowed to.
+    if (!hasBounds(limits)) context.ignoreComplaints('CONSUMER.LIST.');
+    const lists = new Semaphore(LISTS_AT_ONCE);
+    const ofConsumers = await Promise.all(found.map((stream) => lists.run(() => consumerChecks(api, stream, limits))));
+    return [
+      ...checks,
+      ...found.flatMap((stream, at) => [checkStream(stream, limits, api.isOurs), ...ofConsumers[at]!]),
+    ];
   } catch (error) {
-    checks.push({ what: 'JetStream', ok: false, detail: describe(error) });
+    return [...checks, { what: 'JetStream', ok: false, detail: describe(error) }];
   }
-  return checks;
+}
+
+function hasBounds({ maxPending, maxAckPending }: Limits): boolean {
+  return (maxPending ?? maxAckPending) !== undefined;
 }
 
 function checkLevel({ level, newest, holders }: ApplyLevel): Check {
@@ -103,52 +141,44 @@ async function streamsOf(api: ApiClient, { stream }: Limits): Promise<PartialLis
   return { found: [await streamInfo(api, stream)], silent: [] };
 }
 
-async function consumerChecks(api: ApiClient, stream: string, limits: Limits): Promise<readonly Check[]> {
-  const { maxPending = Infinity, maxAckPending = Infinity } = limits;
-  try {
-    const { found, silent } = await api.partialList<ConsumerInfo>(`CONSUMER.LIST.${stream}`, 'consumers');
-    const answered = found.map((info) => {
-      const { name, num_pending: pending, num_ack_pending: unacknowledged, cluster } = info;
-      const detail = `${formatCount(pending)} unprocessed, ${formatCount(unacknowledged)} outstanding acks`;
-      const leads = cluster === undefined || cluster.leader !== undefined;
-      const ok = leads && pending <= maxPending && unacknowledged <= maxAckPending;
-      return withDrops({ what: `consumer ${stream} ${name}`, ok, detail: leads ? detail : 'no leader' }, info);
-    });
-    return [...answered, ...silent.map((name) => unanswered(`consumer ${stream} ${name}`))];
-  } catch (error) {
-    return [{ what: `consumers of ${stream}`, ok: false, detail: describe(error) }];
-  }
-}
-
-/** Lists only the consumers with dropped messages. The user has not asked for consumers, and may not be allowed to. */
-async function dropChecks(context: Context, { config, state, cluster }: StreamInfo): Promise<readonly Check[]> {
-  const api = await context.api();
+/** Without bounds, it lists only the consumers that have something to report. */
+async function consumerChecks(api: ApiClient, stream: StreamInfo, limits: Limits): Promise<readonly Check[]> {
+  const { config, state, cluster } = stream;
   const isLed = cluster === undefined || cluster.leader !== undefined;
-  if (!api.isOurs || !isLed || state.consumer_count === 0 || config.name.startsWith('$MQTT_')) return [];
-  const call = `CONSUMER.LIST.${config.name}`;
-  context.ignoreComplaints(call);
+  const mayReport = api.isOurs && isLed && state.consumer_count > 0 && !config.name.startsWith('$MQTT_');
+  const listsAll = hasBounds(limits);
+  if (!listsAll && !mayReport) return [];
+  const what = `consumers of ${config.name}`;
   try {
-    const { found } = await api.partialList<ConsumerInfo>(call, 'consumers');
-    const checkOf = (info: ConsumerInfo): Check => {
-      const detail = `${formatCount(info.num_pending)} unprocessed`;
-      return withDrops({ what: `consumer ${config.name} ${info.name}`, ok: true, detail }, info);
-    };
-    return found.filter((info) => droppedOf(info) !== undefined).map(checkOf);
+    const { found, silent } = await api.partialList<ConsumerInfo>(`CONSUMER.LIST.${config.name}`, 'consumers');
+    const checks = found.map((info) => checkConsumer(info, limits));
+    if (listsAll) return [...checks, ...silent.map((name) => unanswered(`consumer ${config.name} ${name}`))];
+    return checks.filter(({ warning, conditions = [] }) => warning !== undefined || conditions.length > 0);
   } catch (error) {
-    const warning = describe(error);
-    return isForbidden(error)
-      ? []
-      : [{ what: `consumers of ${config.name}`, ok: true, detail: 'not checked', warning }];
+    if (listsAll || limits.strict) return [{ what, ok: false, detail: describe(error) }];
+    return isForbidden(error) ? [] : [{ what, ok: true, detail: 'not checked', warning: describe(error) }];
   }
 }
 
-function withDrops(check: Check, info: ConsumerInfo): Check {
-  const dropped = droppedOf(info);
-  if (dropped === undefined || info.stream_name.startsWith('$MQTT_')) return check;
-  return { ...check, ok: check.ok && !dropped.isRecent, warning: `dropped unfinished: ${dropped.text}` };
+function checkConsumer(info: ConsumerInfo, limits: Limits): Check {
+  const { maxPending = Infinity, maxAckPending = Infinity } = limits;
+  const { name, stream_name: stream, num_pending: pending, num_ack_pending: unacknowledged, cluster } = info;
+  const acks = hasBounds(limits) ? `, ${formatCount(unacknowledged)} outstanding acks` : '';
+  const leads = cluster === undefined || cluster.leader !== undefined;
+  // A leader of 0.12.0 counts drops, but has no conditions.
+  const dropped = stream.startsWith('$MQTT_') ? undefined : droppedOf(info);
+  return {
+    what: `consumer ${stream} ${name}`,
+    ok: leads && pending <= maxPending && unacknowledged <= maxAckPending && dropped?.isRecent !== true,
+    detail: leads ? `${formatCount(pending)} unprocessed${acks}` : 'no leader',
+    ...(dropped && { warning: `dropped unfinished: ${dropped.text}` }),
+    conditions: conditionsOf(info),
+  };
 }
 
-function checkStream({ config, cluster, state, mirror, sources }: StreamInfo, { maxLag }: Limits): Check {
+/** Applies the user's bounds, and finds what can be seen without conditions, which `nats-server` lacks. */
+function checkStream(info: StreamInfo, { maxLag }: Limits, isOurs: boolean): Check {
+  const { config, cluster, state, mirror, sources } = info;
   const problems: string[] = [];
   if (cluster !== undefined && cluster.leader === undefined) problems.push('no leader');
   for (const { name, offline, current, ...replica } of cluster?.replicas ?? []) {
@@ -162,8 +192,16 @@ function checkStream({ config, cluster, state, mirror, sources }: StreamInfo, { 
   }
   const lost = (state.lost as { readonly msgs: readonly number[] | null } | undefined)?.msgs?.length ?? 0;
   if (lost > 0) problems.push(`${formatCountOf(lost, 'message')} lost`);
-  const detail = problems.length === 0 ? formatCountOf(state.messages, 'message') : problems.join(', ');
+  const conditions = conditionsOf(info);
+  const found = problems.length === 0 ? formatCountOf(state.messages, 'message') : problems.join(', ');
+  const detail = isOurs && conditions === undefined ? `${found}; conditions not checked` : found;
   const isUnreplicated = cluster?.name !== undefined && config.num_replicas === 1;
   const warning = `its only replica is on ${cluster?.leader ?? 'one node'}`;
-  return { what: `stream ${config.name}`, ok: problems.length === 0, detail, ...(isUnreplicated && { warning }) };
+  return {
+    what: `stream ${config.name}`,
+    ok: problems.length === 0,
+    detail,
+    ...(isUnreplicated && { warning }),
+    conditions,
+  };
 }

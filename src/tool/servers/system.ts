@@ -112,7 +112,19 @@ export const LS = command({
   },
 });
 
-const KINDS = ['varz', 'connz', 'routez', 'leafz', 'subsz', 'jsz', 'accountz', 'raftz', 'healthz', 'statsz'];
+const KINDS = [
+  'varz',
+  'connz',
+  'routez',
+  'leafz',
+  'subsz',
+  'jsz',
+  'accountz',
+  'raftz',
+  'healthz',
+  'conditionz',
+  'statsz',
+];
 /** Names of the same documents in the `nats` tool. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   variables: 'varz',

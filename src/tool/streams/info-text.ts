@@ -1,6 +1,7 @@
 /** Formats the output of `stream info`. */
 import { describeCopy } from '../../base/api/copy-progress.ts';
 import type { ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo } from '@nats-io/jetstream';
+import { conditionFacts } from '../conditions.ts';
 import { droppedOf } from '../consumers/dropped.ts';
 import type { Fact, Output } from '../output/index.ts';
 import { formatAge, formatBytes, formatCount, formatDuration, formatLimit, formatTime, fromNanos } from '../units.ts';
@@ -17,6 +18,7 @@ export function streamText(info: StreamInfo, output: Output): string {
     { title: 'Cluster', facts: clusterFacts(info.cluster) },
     { title: 'State', facts: [...stateFacts(info), ['Dropped unfinished', droppedOf(info)?.text]] },
     { title: 'Metadata', facts: metadataFacts(config.metadata) },
+    { title: 'Conditions', facts: conditionFacts(info) },
   ]);
 }
 

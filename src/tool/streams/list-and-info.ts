@@ -10,11 +10,11 @@ import { showState } from './state.ts';
 import { noteUnfinished } from './unfinished-work.ts';
 
 export const INFO = command({
-  summary: 'Show the configuration and state of a stream',
+  summary: 'Show the configuration, state and conditions of a stream',
   parameters: { stream: NAME, state: flag('Show the state without the configuration') },
   examples: ['stream info ORDERS', 'stream info ORDERS --state', 'stream info ORDERS --json'],
   run: async ({ stream, state }, context) => {
-    const info = await streamInfo(await context.api(), stream);
+    const info = await streamInfo((await context.api()).withConditions(), stream);
     noteUnfinished([info], context);
     if (state) await showState(info, context);
     else await context.output.document(info, () => streamText(info, context.output));

@@ -1,6 +1,7 @@
 /** The commands `stream state` and `stream gaps`, which show a stream's state and the gaps in its sequences. */
 import type { StreamInfo } from '@nats-io/jetstream';
 import { command } from '../command.ts';
+import { conditionFacts } from '../conditions.ts';
 import type { Context } from '../context.ts';
 import type { Column } from '../output/index.ts';
 import { formatCount } from '../units.ts';
@@ -21,6 +22,7 @@ export async function showState(info: StreamInfo, { output }: Context): Promise<
     output.facts([
       { title: `State of ${info.config.name}`, facts: stateFacts(info) },
       { title: 'Cluster', facts: clusterFacts(info.cluster) },
+      { title: 'Conditions', facts: conditionFacts(info) },
     ]),
   );
 }

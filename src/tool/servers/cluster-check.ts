@@ -1,0 +1,56 @@
+/** The part of `server check` for the system account: the conditions of all nodes and accounts. */
+import type { Condition, LocatedCondition } from '../../base/api/condition.ts';
+import { condition } from '../../base/api/conditions.ts';
+import type { Context } from '../context.ts';
+import { describe, isNoResponders } from '../failure.ts';
+import { formatCount } from '../units.ts';
+import { type AnsweringServer, documentOf, serverStatistics, silentAmong } from './all-servers.ts';
+
+export interface Check {
+  readonly what: string;
+  readonly ok: boolean;
+  readonly detail: string;
+  /** A risk that the user may have chosen, and that fails no check. */
+  readonly warning?: string;
+  readonly conditions?: readonly Condition[] | undefined;
+}
+
+/** `only`: the name of the streams to check. The checks are `ok` until their conditions are judged. */
+export async function clusterChecks(context: Context, only: string | undefined): Promise<Check[]> {
+  const all = await serverStatistics(context);
+  const answers = await Promise.all(all.map(({ server }) => askServer(context, server, only)));
+  const ofAccounts = answers.flatMap(({ located }) => located.filter(({ account }) => account !== undefined));
+  return [
+    ...answers.map(({ check }) => check),
+    ...silentAmong(all, all).map(silentServer),
+    ...Array.from(Map.groupBy(ofAccounts, subjectOf), ([what, conditions]) => ({
+      what,
+      ok: true,
+      detail: '',
+      conditions,
+    })),
+  ];
+}
+
+async function askServer(context: Context, server: AnsweringServer, stream: string | undefined) {
+  type Document = { readonly conditions: readonly LocatedCondition[]; readonly omitted: number };
+  const what = `server ${server.name}`;
+  try {
+    const { conditions: located, omitted } = await documentOf<Document>(context, server, 'CONDITIONZ', { stream });
+    const detail = omitted === 0 ? 'answers' : `answers; ${formatCount(omitted)} more conditions of the same kinds`;
+    const conditions = located.filter(({ account }) => account === undefined);
+    return { check: { what, ok: true, detail, conditions }, located };
+  } catch (error) {
+    const older = { what, ok: true, detail: 'answers', warning: 'not checked, because it runs an older version' };
+    return { check: isNoResponders(error) ? older : { what, ok: false, detail: describe(error) }, located: [] };
+  }
+}
+
+function silentServer(name: string): Check {
+  return { what: `server ${name}`, ok: true, detail: '', conditions: [condition('node_silent', {})] };
+}
+
+function subjectOf({ account = '', stream, consumer }: LocatedCondition): string {
+  if (stream === undefined) return `account ${account}`;
+  return consumer === undefined ? `stream ${account} > ${stream}` : `consumer ${account} > ${stream} ${consumer}`;
+}
