@@ -395,11 +395,15 @@ describe('a cluster of the last release', { skip }, () => {
     }
   });
 
-  for (const hasJetStream of [true, false]) {
-    const title = `a seed node ${hasJetStream ? 'with' : 'without'} JetStream learns from their calls that its peers are too old`;
+  for (const [kind, options] of Object.entries({
+    'with JetStream': {},
+    'without JetStream': { withoutJetStream: 1 },
+    'with a password': { cluster: 'authorization { user: node, password: secret }' },
+  })) {
+    const title = `a seed node ${kind} learns from their calls that its peers are too old`;
     test(title, THIRD_TIER, async () => {
       const binary = await executableOf(RELEASES.at(-2)!);
-      const servers = await startServers({ nodes: 3, binary, withoutJetStream: hasJetStream ? 0 : 1 });
+      const servers = await startServers({ nodes: 3, binary, ...options });
       const seed = servers.nodes[2]!;
       try {
         await seed.kill('SIGTERM');
