@@ -348,7 +348,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     topic: 'Consumers',
     isNoticeable: true,
-    what: 'A late nak of an earlier attempt does not end the last one.',
+    what: 'A late nak of an earlier attempt does not end the last one, and sets no delay while a worker has the next one.',
     why: '`nats-server` gives the message up while a worker has it.',
   },
   {

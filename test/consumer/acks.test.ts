@@ -170,6 +170,21 @@ test('+WPI after a nak leaves its delay as it is, and counts again for the next 
   }
 });
 
+test('a late nak with a delay does not take a message from the worker of the next attempt', async () => {
+  const group = await groupWith({ ackWaitMs: 100 }, 1);
+  group.pull();
+  const [first] = await group.run(10);
+  group.pull();
+  const second = (await group.run(100)).at(-1)!;
+  group.ack(first!.reply, '-NAK 150ms');
+  group.pull();
+  for (let beat = 0; beat < 5; beat++) {
+    group.ack(second.reply, '+WPI');
+    assert.deepEqual(attempts(await group.run(60)), []);
+  }
+  assert.deepEqual(attempts(await group.run(60)), ['1#3']);
+});
+
 test('+TERM ends redelivery, publishes an advisory with the reason, and is answered when committed', async () => {
   const group = await groupWith({ ackWaitMs: 100 }, 1);
   group.pull();
