@@ -31,6 +31,13 @@ const SHOWN: Readonly<Record<string, readonly (string | RegExp)[]>> = {
     'anna has lost the lock',
     'the lock is free again',
   ],
+  'outbox.ts': [
+    'anna is booked already',
+    'the relay dies before it has deleted its row',
+    'anna is message 1, a duplicate',
+    'ben is message 2',
+    '2 bookings, 2 messages, 0 rows in the outbox',
+  ],
   'request-reply.ts': ['{"article":"bread","price":50}', '{"article":"cheese","price":60}', 'nobody tells the weather'],
   'order-by-key.ts': [
     "anna's payment failed, so her other steps wait",
