@@ -83,7 +83,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: '3 streams have no leader: they take and deliver no messages'
-              runbook_url: http://localhost:9090/user/docs/operations.md#streams-without-a-leader
+              runbook_url: http://localhost:9090/user/docs/alerts.md#streams-without-a-leader
   - name: MillraceStorageFull
     interval: 1m
     input_series:
@@ -123,7 +123,7 @@ tests:
           - exp_labels: { severity: critical, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'Consumer C of S has messages and makes no progress for 10m 0s'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-consumer-is-stuck
   - name: MillraceMessagesDropped
     interval: 1m
     input_series:
@@ -142,7 +142,7 @@ tests:
           - exp_labels: { severity: critical, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'A limit of S has removed messages that consumer C had not finished'
-              runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-dropped
+              runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-dropped
   - name: MillraceJobHeld
     interval: 1m
     input_series:
@@ -161,7 +161,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'A worker of consumer C of S has had one job for 31m 0s'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
   - name: MillraceMessagesWait
     interval: 1m
     input_series:
@@ -180,7 +180,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'A message has waited 1h 30m 0s for consumer C of S, which is not catching up'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
   - name: MillraceDiskStalled
     interval: 1m
     input_series:
@@ -193,7 +193,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1 }
             exp_annotations:
               summary: 'The disk of n1 has not answered for 30s'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
   - name: MillraceUnfitToLead
     interval: 30s
     input_series:
@@ -206,7 +206,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1, cause: diskSlow }
             exp_annotations:
               summary: 'n1 is often or always unfit to lead: diskSlow'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
   - name: MillraceUnhealthy
     interval: 1m
     input_series:
@@ -218,7 +218,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: '/healthz of n1 does not answer 200'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unhealthy
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unhealthy
   - name: MillraceMemberOffline
     interval: 1m
     input_series:
@@ -244,7 +244,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: '7 streams have a replica that is offline or behind'
-              runbook_url: http://localhost:9090/user/docs/operations.md#replicas-behind-or-offline
+              runbook_url: http://localhost:9090/user/docs/alerts.md#replicas-behind-or-offline
   - name: MillraceStreamsUnreplicated
     interval: 1m
     input_series:
@@ -257,7 +257,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: '2 streams have only one replica, and stop with its node'
-              runbook_url: http://localhost:9090/user/docs/operations.md#streams-with-one-replica
+              runbook_url: http://localhost:9090/user/docs/alerts.md#streams-with-one-replica
   - name: MillraceStorageAlmostFull
     interval: 1m
     input_series:
@@ -283,7 +283,7 @@ tests:
           - exp_labels: { severity: warning, account: A, storage: file }
             exp_annotations:
               summary: 'Account A uses 95% of its file storage'
-              runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+              runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
   - name: MillraceStreamAlmostFull
     interval: 1m
     input_series:
@@ -295,7 +295,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S }
             exp_annotations:
               summary: 'Stream S is 100% full, and refuses messages then'
-              runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+              runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
   - name: MillracePublishesRefused
     interval: 1m
     input_series:
@@ -308,7 +308,7 @@ tests:
           - exp_labels: { severity: warning, reason: permission }
             exp_annotations:
               summary: 'Messages of clients are refused: permission'
-              runbook_url: http://localhost:9090/user/docs/operations.md#publishes-are-refused
+              runbook_url: http://localhost:9090/user/docs/alerts.md#publishes-are-refused
   - name: MillraceConsumerRedelivers
     interval: 1m
     input_series:
@@ -327,7 +327,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'Clients of consumer C of S get 50 messages again and again'
-              runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+              runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-redelivered
   - name: MillraceDeadLettersFailing
     interval: 1m
     input_series:
@@ -342,7 +342,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'No stream stores the dead letters of consumer C of S'
-              runbook_url: http://localhost:9090/user/docs/operations.md#dead-letters-are-not-stored
+              runbook_url: http://localhost:9090/user/docs/alerts.md#dead-letters-are-not-stored
   - name: MillraceOrderWindowAlmostFull
     interval: 1m
     input_series:
@@ -357,7 +357,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, consumer: C }
             exp_annotations:
               summary: 'The order window of consumer C of S is 95% full'
-              runbook_url: http://localhost:9090/user/docs/operations.md#an-order-window-is-full
+              runbook_url: http://localhost:9090/user/docs/alerts.md#an-order-window-is-full
   - name: MillraceMirrorStopped
     interval: 1m
     input_series:
@@ -373,7 +373,7 @@ tests:
           - exp_labels: { severity: critical, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Mirror S has stopped, and may have the only copy of what O lost'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-has-stopped
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-has-stopped
   - name: MillraceMirrorFailing
     interval: 1m
     input_series:
@@ -388,7 +388,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Stream S gets nothing from O'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
   - name: MillraceMirrorBehind
     interval: 1m
     input_series:
@@ -403,7 +403,7 @@ tests:
           - exp_labels: { severity: warning, account: A, stream: S, origin: O }
             exp_annotations:
               summary: 'Stream S is 20000 messages behind O'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
   - name: MillraceLoginsRefused
     interval: 1m
     input_series:
@@ -415,7 +415,7 @@ tests:
           - exp_labels: { severity: warning, reason: credentials }
             exp_annotations:
               summary: 'Clients are not let in: credentials'
-              runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+              runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
   - name: MillraceConnectionsAlmostAll
     interval: 1m
     input_series:
@@ -428,7 +428,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 has 95% of the connections it may have'
-              runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+              runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
   - name: MillraceMqttMessagesDropped
     interval: 1m
     input_series:
@@ -441,7 +441,7 @@ tests:
           - exp_labels: { severity: warning, instance: n1 }
             exp_annotations:
               summary: 'n1 drops the oldest messages of MQTT sessions whose queues are full'
-              runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+              runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceMqttUnavailable
     interval: 1m
     input_series:
@@ -455,7 +455,7 @@ tests:
           - exp_labels: { severity: critical, instance: n1, reason: unavailable }
             exp_annotations:
               summary: 'n1 refuses MQTT clients, because it cannot store their sessions'
-              runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+              runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
   - name: MillraceDiskDamaged
     interval: 1m
     input_series:
@@ -518,7 +518,7 @@ tests:
           - exp_labels: { severity: warning, instance: b1, directory: /backups }
             exp_annotations:
               summary: 'No backup into /backups on b1 has succeeded for over a day'
-              runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+              runbook_url: http://localhost:9090/user/docs/alerts.md#a-backup-fails
   - name: MillraceCondition
     interval: 1m
     input_series:

@@ -20,7 +20,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Prometheus has lost all targets of {{ $labels.job }}, so no other alert can fire'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-target-has-vanished
 
       - alert: MillraceTargetMissing
         expr: max by (job, namespace) (count by (job, namespace, instance) (millrace_node_up)) - count by (job, namespace) (up) > 0
@@ -28,7 +28,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} servers of the cluster are no targets of Prometheus'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-target-has-vanished
 
       - alert: MillraceNoMetaLeader
         expr: millrace_meta_leader_known == 0
@@ -66,7 +66,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} streams have no leader: they take and deliver no messages'
-          runbook_url: http://localhost:9090/user/docs/operations.md#streams-without-a-leader
+          runbook_url: http://localhost:9090/user/docs/alerts.md#streams-without-a-leader
 
       - alert: MillraceStorageFull
         expr: millrace_storage_full == 1
@@ -106,21 +106,21 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Consumer {{ $labels.consumer }} of {{ $labels.stream }} has messages and makes no progress for {{ $value | humanizeDuration }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-consumer-is-stuck
 
       - alert: MillraceMessagesDropped
         expr: min by (job, namespace, account, stream, consumer) (millrace_consumer_since_drop_seconds{stream!~"[$]MQTT_.*"}) < 900
         labels: { severity: critical }
         annotations:
           summary: 'A limit of {{ $labels.stream }} has removed messages that consumer {{ $labels.consumer }} had not finished'
-          runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-dropped
+          runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-dropped
 
       - alert: MillraceDiskStalled
         expr: millrace_disk_wait_seconds > 10
         labels: { severity: critical }
         annotations:
           summary: 'The disk of {{ $labels.instance }} has not answered for {{ $value | humanizeDuration }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
 
       - alert: MillraceUnfitToLead
         expr: avg_over_time(millrace_unfit[5m]) > 0.2
@@ -128,7 +128,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is often or always unfit to lead: {{ $labels.cause }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
 
       - alert: MillraceUnhealthy
         expr: millrace_healthy == 0
@@ -136,7 +136,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '/healthz of {{ $labels.instance }} does not answer 200'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unhealthy
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unhealthy
 
       - alert: MillraceMemberOffline
         expr: min by (job, namespace, node) (millrace_node_up) == 0
@@ -152,7 +152,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} streams have a replica that is offline or behind'
-          runbook_url: http://localhost:9090/user/docs/operations.md#replicas-behind-or-offline
+          runbook_url: http://localhost:9090/user/docs/alerts.md#replicas-behind-or-offline
 
       - alert: MillraceStreamsUnreplicated
         expr: count by (job, namespace) (millrace_stream_unreplicated) > 0
@@ -160,7 +160,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} streams have only one replica, and stop with its node'
-          runbook_url: http://localhost:9090/user/docs/operations.md#streams-with-one-replica
+          runbook_url: http://localhost:9090/user/docs/alerts.md#streams-with-one-replica
 
       - alert: MillraceStorageAlmostFull
         expr: millrace_storage_file_bytes / ignoring(storage) millrace_storage_limit_bytes{storage="file"} > 0.9
@@ -176,7 +176,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Account {{ $labels.account }} uses {{ $value | humanizePercentage }} of its {{ $labels.storage }} storage'
-          runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+          runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
 
       - alert: MillraceStreamAlmostFull
         expr: max by (job, namespace, account, stream) (millrace_stream_fullness_ratio) > 0.9
@@ -184,7 +184,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Stream {{ $labels.stream }} is {{ $value | humanizePercentage }} full, and refuses messages then'
-          runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+          runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
 
       - alert: MillracePublishesRefused
         expr: sum by (job, namespace, reason) (rate(millrace_refused_publishes_total{reason!="expectation"}[5m])) > 0
@@ -192,7 +192,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Messages of clients are refused: {{ $labels.reason }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#publishes-are-refused
+          runbook_url: http://localhost:9090/user/docs/alerts.md#publishes-are-refused
 
       - alert: MillraceConsumerRedelivers
         expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_redelivered_messages{stream!~"[$]MQTT_.*"} > 10 and millrace_consumer_ack_pending_messages > 10)
@@ -200,7 +200,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again'
-          runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+          runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-redelivered
 
       # The conditions that have no alert of their own. Without `instance`, an election doesn't restart it.
       - alert: MillraceCondition
@@ -216,7 +216,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A worker of consumer {{ $labels.consumer }} of {{ $labels.stream }} has had one job for {{ $value | humanizeDuration }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
 
       - alert: MillraceMessagesWait
         expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > 3600 and max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds offset 15m)
@@ -224,14 +224,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A message has waited {{ $value | humanizeDuration }} for consumer {{ $labels.consumer }} of {{ $labels.stream }}, which is not catching up'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
 
       - alert: MillraceDeadLetters
         expr: max by (job, namespace, account, stream, consumer) (increase(millrace_consumer_dead_letters_total[15m]) > 0 or (millrace_consumer_dead_letters_total > 0 unless millrace_consumer_dead_letters_total offset 15m))
         labels: { severity: warning }
         annotations:
           summary: 'Jobs of consumer {{ $labels.consumer }} of {{ $labels.stream }} have become dead letters'
-          runbook_url: http://localhost:9090/user/docs/operations.md#jobs-become-dead-letters
+          runbook_url: http://localhost:9090/user/docs/alerts.md#jobs-become-dead-letters
 
       - alert: MillraceDeadLettersFailing
         expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_dead_letters_failing) == 1
@@ -239,7 +239,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No stream stores the dead letters of consumer {{ $labels.consumer }} of {{ $labels.stream }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#dead-letters-are-not-stored
+          runbook_url: http://localhost:9090/user/docs/alerts.md#dead-letters-are-not-stored
 
       - alert: MillraceOrderWindowAlmostFull
         expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_order_window_ratio) > 0.9
@@ -247,14 +247,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The order window of consumer {{ $labels.consumer }} of {{ $labels.stream }} is {{ $value | humanizePercentage }} full'
-          runbook_url: http://localhost:9090/user/docs/operations.md#an-order-window-is-full
+          runbook_url: http://localhost:9090/user/docs/alerts.md#an-order-window-is-full
 
       - alert: MillraceMirrorStopped
         expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_diverged) == 1
         labels: { severity: critical }
         annotations:
           summary: 'Mirror {{ $labels.stream }} has stopped, and may have the only copy of what {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }} lost'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-has-stopped
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-has-stopped
 
       - alert: MillraceMirrorFailing
         expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_failing) == 1
@@ -262,7 +262,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Stream {{ $labels.stream }} gets nothing from {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
 
       - alert: MillraceMirrorBehind
         expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_lag_messages) > 10000
@@ -270,7 +270,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Stream {{ $labels.stream }} is {{ $value }} messages behind {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
 
       - alert: MillraceLoginsRefused
         expr: sum by (job, namespace, reason) (rate(millrace_refused_logins_total[5m])) > 0.2
@@ -278,7 +278,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Clients are not let in: {{ $labels.reason }}'
-          runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+          runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
 
       - alert: MillraceConnectionsAlmostAll
         expr: millrace_connections / millrace_connections_limit > 0.9
@@ -286,14 +286,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections it may have'
-          runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+          runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
 
       - alert: MillraceMqttMessagesDropped
         expr: sum by (job, namespace, instance) (increase(millrace_mqtt_dropped_messages_total{reason="queue_limit"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} drops the oldest messages of MQTT sessions whose queues are full'
-          runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+          runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
 
       - alert: MillraceMqttUnavailable
         expr: rate(millrace_mqtt_refused_connects_total{reason="unavailable"}[2m]) > 0
@@ -301,7 +301,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} refuses MQTT clients, because it cannot store their sessions'
-          runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+          runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
 
       - alert: MillraceDiskDamaged
         expr: millrace_storage_repaired_records_total > 0 unless millrace_storage_repaired_records_total == millrace_storage_repaired_records_total offset 1h
@@ -339,7 +339,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A replica on {{ $labels.instance }} differed from the others, and was rebuilt'
-          runbook_url: http://localhost:9090/user/docs/operations.md#replicas-differ
+          runbook_url: http://localhost:9090/user/docs/alerts.md#replicas-differ
 
       - alert: MillraceCertificateExpiring
         expr: millrace_certificate_remaining_seconds / 86400 < 14
@@ -347,7 +347,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-certificate-expires
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-certificate-expires
 
       # Reads the file that `server backup --metrics-file` writes for node_exporter. The limit suits daily runs.
       - alert: MillraceBackupOld
@@ -356,7 +356,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'No backup into {{ $labels.directory }} on {{ $labels.instance }} has succeeded for over a day'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-backup-fails
 
       # Reads the metrics of kube-state-metrics, because a server doesn't know whether a backup has succeeded.
       - alert: MillraceBackupFailing
@@ -365,4 +365,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The last run of {{ $labels.cronjob }} has not succeeded'
-          runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+          runbook_url: http://localhost:9090/user/docs/alerts.md#a-backup-fails

@@ -24,7 +24,7 @@ spec:
             severity: critical
           annotations:
             summary: Prometheus has lost all targets of {{ $labels.job }}, so no other alert can fire
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-target-has-vanished
         - alert: MillraceTargetMissing
           expr: max by (job, namespace) (count by (job, namespace, instance) (millrace_node_up)) - count by (job, namespace) (up) > 0
           for: 10m
@@ -32,7 +32,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} servers of the cluster are no targets of Prometheus"
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-target-has-vanished
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-target-has-vanished
         - alert: MillraceNoMetaLeader
           expr: millrace_meta_leader_known == 0
           for: 1m
@@ -70,7 +70,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $value }} streams have no leader: they take and deliver no messages"
-            runbook_url: http://localhost:9090/user/docs/operations.md#streams-without-a-leader
+            runbook_url: http://localhost:9090/user/docs/alerts.md#streams-without-a-leader
         - alert: MillraceStorageFull
           expr: millrace_storage_full == 1
           for: 1m
@@ -109,21 +109,21 @@ spec:
             severity: critical
           annotations:
             summary: Consumer {{ $labels.consumer }} of {{ $labels.stream }} has messages and makes no progress for {{ $value | humanizeDuration }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-consumer-is-stuck
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-consumer-is-stuck
         - alert: MillraceMessagesDropped
           expr: min by (job, namespace, account, stream, consumer) (millrace_consumer_since_drop_seconds{stream!~"[$]MQTT_.*"}) < 900
           labels:
             severity: critical
           annotations:
             summary: A limit of {{ $labels.stream }} has removed messages that consumer {{ $labels.consumer }} had not finished
-            runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-dropped
+            runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-dropped
         - alert: MillraceDiskStalled
           expr: millrace_disk_wait_seconds > 10
           labels:
             severity: critical
           annotations:
             summary: The disk of {{ $labels.instance }} has not answered for {{ $value | humanizeDuration }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
         - alert: MillraceUnfitToLead
           expr: avg_over_time(millrace_unfit[5m]) > 0.2
           for: 1m
@@ -131,7 +131,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} is often or always unfit to lead: {{ $labels.cause }}"
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unfit-to-lead
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unfit-to-lead
         - alert: MillraceUnhealthy
           expr: millrace_healthy == 0
           for: 5m
@@ -139,7 +139,7 @@ spec:
             severity: warning
           annotations:
             summary: /healthz of {{ $labels.instance }} does not answer 200
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-server-is-unhealthy
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-server-is-unhealthy
         - alert: MillraceMemberOffline
           expr: min by (job, namespace, node) (millrace_node_up) == 0
           for: 2m
@@ -155,7 +155,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} streams have a replica that is offline or behind"
-            runbook_url: http://localhost:9090/user/docs/operations.md#replicas-behind-or-offline
+            runbook_url: http://localhost:9090/user/docs/alerts.md#replicas-behind-or-offline
         - alert: MillraceStreamsUnreplicated
           expr: count by (job, namespace) (millrace_stream_unreplicated) > 0
           for: 15m
@@ -163,7 +163,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} streams have only one replica, and stop with its node"
-            runbook_url: http://localhost:9090/user/docs/operations.md#streams-with-one-replica
+            runbook_url: http://localhost:9090/user/docs/alerts.md#streams-with-one-replica
         - alert: MillraceStorageAlmostFull
           expr: millrace_storage_file_bytes / ignoring(storage) millrace_storage_limit_bytes{storage="file"} > 0.9
           for: 5m
@@ -179,7 +179,7 @@ spec:
             severity: warning
           annotations:
             summary: Account {{ $labels.account }} uses {{ $value | humanizePercentage }} of its {{ $labels.storage }} storage
-            runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+            runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
         - alert: MillraceStreamAlmostFull
           expr: max by (job, namespace, account, stream) (millrace_stream_fullness_ratio) > 0.9
           for: 5m
@@ -187,7 +187,7 @@ spec:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} is {{ $value | humanizePercentage }} full, and refuses messages then
-            runbook_url: http://localhost:9090/user/docs/operations.md#an-account-or-stream-is-full
+            runbook_url: http://localhost:9090/user/docs/alerts.md#an-account-or-stream-is-full
         - alert: MillracePublishesRefused
           expr: sum by (job, namespace, reason) (rate(millrace_refused_publishes_total{reason!="expectation"}[5m])) > 0
           for: 5m
@@ -195,7 +195,7 @@ spec:
             severity: warning
           annotations:
             summary: "Messages of clients are refused: {{ $labels.reason }}"
-            runbook_url: http://localhost:9090/user/docs/operations.md#publishes-are-refused
+            runbook_url: http://localhost:9090/user/docs/alerts.md#publishes-are-refused
         - alert: MillraceConsumerRedelivers
           expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_redelivered_messages{stream!~"[$]MQTT_.*"} > 10 and millrace_consumer_ack_pending_messages > 10)
           for: 15m
@@ -203,7 +203,7 @@ spec:
             severity: warning
           annotations:
             summary: Clients of consumer {{ $labels.consumer }} of {{ $labels.stream }} get {{ $value }} messages again and again
-            runbook_url: http://localhost:9090/user/docs/operations.md#messages-are-redelivered
+            runbook_url: http://localhost:9090/user/docs/alerts.md#messages-are-redelivered
         - alert: MillraceCondition
           expr: max by (job, namespace, code, account, stream, consumer) (millrace_condition{severity!="note", code=~"redelivering|timing_out_in_buffers|out_of_attempts|filter_unmatched|no_consumer|stream_dropped|sessions_abandoned"})
           for: 5m
@@ -218,7 +218,7 @@ spec:
             severity: warning
           annotations:
             summary: A worker of consumer {{ $labels.consumer }} of {{ $labels.stream }} has had one job for {{ $value | humanizeDuration }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
         - alert: MillraceMessagesWait
           expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > 3600 and max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds) > max by (job, namespace, account, stream, consumer) (millrace_consumer_oldest_undelivered_seconds offset 15m)
           for: 5m
@@ -226,14 +226,14 @@ spec:
             severity: warning
           annotations:
             summary: A message has waited {{ $value | humanizeDuration }} for consumer {{ $labels.consumer }} of {{ $labels.stream }}, which is not catching up
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-job-is-held-or-messages-wait
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-job-is-held-or-messages-wait
         - alert: MillraceDeadLetters
           expr: max by (job, namespace, account, stream, consumer) (increase(millrace_consumer_dead_letters_total[15m]) > 0 or (millrace_consumer_dead_letters_total > 0 unless millrace_consumer_dead_letters_total offset 15m))
           labels:
             severity: warning
           annotations:
             summary: Jobs of consumer {{ $labels.consumer }} of {{ $labels.stream }} have become dead letters
-            runbook_url: http://localhost:9090/user/docs/operations.md#jobs-become-dead-letters
+            runbook_url: http://localhost:9090/user/docs/alerts.md#jobs-become-dead-letters
         - alert: MillraceDeadLettersFailing
           expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_dead_letters_failing) == 1
           for: 5m
@@ -241,7 +241,7 @@ spec:
             severity: warning
           annotations:
             summary: No stream stores the dead letters of consumer {{ $labels.consumer }} of {{ $labels.stream }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#dead-letters-are-not-stored
+            runbook_url: http://localhost:9090/user/docs/alerts.md#dead-letters-are-not-stored
         - alert: MillraceOrderWindowAlmostFull
           expr: max by (job, namespace, account, stream, consumer) (millrace_consumer_order_window_ratio) > 0.9
           for: 5m
@@ -249,14 +249,14 @@ spec:
             severity: warning
           annotations:
             summary: The order window of consumer {{ $labels.consumer }} of {{ $labels.stream }} is {{ $value | humanizePercentage }} full
-            runbook_url: http://localhost:9090/user/docs/operations.md#an-order-window-is-full
+            runbook_url: http://localhost:9090/user/docs/alerts.md#an-order-window-is-full
         - alert: MillraceMirrorStopped
           expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_diverged) == 1
           labels:
             severity: critical
           annotations:
             summary: Mirror {{ $labels.stream }} has stopped, and may have the only copy of what {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }} lost
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-has-stopped
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-has-stopped
         - alert: MillraceMirrorFailing
           expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_failing) == 1
           for: 5m
@@ -264,7 +264,7 @@ spec:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} gets nothing from {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
         - alert: MillraceMirrorBehind
           expr: max by (job, namespace, account, stream, origin, origin_api) (millrace_stream_origin_lag_messages) > 10000
           for: 10m
@@ -272,7 +272,7 @@ spec:
             severity: warning
           annotations:
             summary: Stream {{ $labels.stream }} is {{ $value }} messages behind {{ $labels.origin }}{{ with $labels.origin_api }} at {{ . }}{{ end }}
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-mirror-or-source-is-behind
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-mirror-or-source-is-behind
         - alert: MillraceLoginsRefused
           expr: sum by (job, namespace, reason) (rate(millrace_refused_logins_total[5m])) > 0.2
           for: 5m
@@ -280,7 +280,7 @@ spec:
             severity: warning
           annotations:
             summary: "Clients are not let in: {{ $labels.reason }}"
-            runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+            runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
         - alert: MillraceConnectionsAlmostAll
           expr: millrace_connections / millrace_connections_limit > 0.9
           for: 5m
@@ -288,14 +288,14 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections it may have"
-            runbook_url: http://localhost:9090/user/docs/operations.md#logins-are-refused
+            runbook_url: http://localhost:9090/user/docs/alerts.md#logins-are-refused
         - alert: MillraceMqttMessagesDropped
           expr: sum by (job, namespace, instance) (increase(millrace_mqtt_dropped_messages_total{reason="queue_limit"}[10m])) > 0
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} drops the oldest messages of MQTT sessions whose queues are full"
-            runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+            runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
         - alert: MillraceMqttUnavailable
           expr: rate(millrace_mqtt_refused_connects_total{reason="unavailable"}[2m]) > 0
           for: 5m
@@ -303,7 +303,7 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $labels.instance }} refuses MQTT clients, because it cannot store their sessions"
-            runbook_url: http://localhost:9090/user/docs/operations.md#mqtt-clients-are-refused-or-lose-messages
+            runbook_url: http://localhost:9090/user/docs/alerts.md#mqtt-clients-are-refused-or-lose-messages
         - alert: MillraceDiskDamaged
           expr: millrace_storage_repaired_records_total > 0 unless millrace_storage_repaired_records_total == millrace_storage_repaired_records_total offset 1h
           labels:
@@ -341,7 +341,7 @@ spec:
             severity: warning
           annotations:
             summary: A replica on {{ $labels.instance }} differed from the others, and was rebuilt
-            runbook_url: http://localhost:9090/user/docs/operations.md#replicas-differ
+            runbook_url: http://localhost:9090/user/docs/alerts.md#replicas-differ
         - alert: MillraceCertificateExpiring
           expr: millrace_certificate_remaining_seconds / 86400 < 14
           for: 5m
@@ -349,7 +349,7 @@ spec:
             severity: warning
           annotations:
             summary: The {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-certificate-expires
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-certificate-expires
         - alert: MillraceBackupOld
           expr: time() - millrace_backup_last_success_timestamp_seconds > 26 * 3600
           for: 1h
@@ -357,7 +357,7 @@ spec:
             severity: warning
           annotations:
             summary: No backup into {{ $labels.directory }} on {{ $labels.instance }} has succeeded for over a day
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-backup-fails
         - alert: MillraceBackupFailing
           expr: kube_cronjob_status_last_schedule_time{cronjob=~".*(millrace|nats).*backup"} unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
           for: 2h
@@ -365,4 +365,4 @@ spec:
             severity: warning
           annotations:
             summary: The last run of {{ $labels.cronjob }} has not succeeded
-            runbook_url: http://localhost:9090/user/docs/operations.md#a-backup-fails
+            runbook_url: http://localhost:9090/user/docs/alerts.md#a-backup-fails

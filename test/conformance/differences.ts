@@ -1126,7 +1126,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     topic: 'Publishing',
-    what: 'A schedule at a fixed time of day [runs once](job-queues.md#a-delayed-job) in a night when the clocks change.',
+    what: 'A schedule at a fixed time of day [runs once](job-reference.md#schedules) in a night when the clocks change.',
     why: '`nats-server` leaves it out in spring, and runs it twice in autumn.',
     isNoticeable: true,
   },

@@ -35,7 +35,8 @@ test('docs/troubleshooting.md lists every condition with its cure', () => {
     return `## ${title}\n\n${items.join('')}`;
   });
   const text = readManualPage(file);
-  const expected = text.slice(0, text.indexOf('## Consumers')) + sections.join('\n');
+  const [before, after] = [text.slice(0, text.indexOf('## Consumers')), text.slice(text.indexOf('## Looking further'))];
+  const expected = before + [...sections, after].join('\n');
   if (process.env['UPDATE'] === '1') writeFileSync(file, expected);
   else assert.deepEqual(text.split(/\s+/), expected.split(/\s+/));
 });

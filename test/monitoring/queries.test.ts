@@ -125,11 +125,12 @@ test('no alert mixes the series of two installations', () => {
 });
 
 test('every alert leads to a section of the manual', () => {
-  const sections = ['docs/operations.md', 'docs/recovery.md', 'docs/troubleshooting.md'].flatMap((page) =>
-    Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.+)$/gm), ([, title]) => {
-      const anchor = title!.toLowerCase().replace(/[^\w\- ]/g, '');
-      return `http://localhost:9090/user/${page}#${anchor.replaceAll(' ', '-')}`;
-    }),
+  const sections = ['docs/alerts.md', 'docs/operations.md', 'docs/recovery.md', 'docs/troubleshooting.md'].flatMap(
+    (page) =>
+      Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^#+ (.+)$/gm), ([, title]) => {
+        const anchor = title!.toLowerCase().replace(/[^\w\- ]/g, '');
+        return `http://localhost:9090/user/${page}#${anchor.replaceAll(' ', '-')}`;
+      }),
   );
   for (const { name, runbook } of ALERTS) assert.ok(sections.includes(runbook), `${name}: there is no ${runbook}`);
 });
