@@ -5,6 +5,7 @@
 import type { DropCorrection, ProgressLog } from '../state/progress-log.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
 import type { DroppedMessages } from '../types.ts';
+import { withDrop } from './open-count.ts';
 
 /** Messages of one consumer that were dropped together, as the replicas have counted them. */
 export interface Drop extends DroppedMessages {
@@ -12,13 +13,6 @@ export interface Drop extends DroppedMessages {
   readonly previousUs: number;
   /** Counts them again for the leader's copy of the state. */
   countFor(state: ReplicatedConsumer): number;
-}
-
-export function withDrop(
-  before: DroppedMessages | undefined,
-  { count, cause, lastUs }: DroppedMessages,
-): DroppedMessages {
-  return { count: (before?.count ?? 0) + count, cause, lastUs };
 }
 
 export class DropCorrections {

@@ -14,7 +14,8 @@ import type { DropCause, DropListener, StreamIndex } from '../../stream/index.ts
 import type { ConsumerRegistry } from '../consumer-registry.ts';
 import { FEW_CONSUMERS, type Registration } from '../registration.ts';
 import type { ReplicatedConsumer } from '../state/replicated-state.ts';
-import { type Drop, withDrop } from './drop-corrections.ts';
+import type { Drop } from './drop-corrections.ts';
+import { OpenCount, withDrop } from './open-count.ts';
 
 /** The effort for one consumer, so that a removal of single messages pauses in time if there are many. */
 const COUNT_EFFORT = 8;
@@ -22,11 +23,13 @@ const NO_SUBJECT = Buffer.alloc(0);
 
 type Subjects = Pick<StreamIndex, 'subjectIdOf' | 'subjectMatches' | 'subjectOf'>;
 type Seqs = readonly number[];
+/** Returns the leader's copy of the consumer's state, if this node has one. */
+type OnDrop = (registration: Registration, drop: Drop) => ReplicatedConsumer | undefined;
 
 export class DropCounter implements DropListener {
   readonly #stream: Subjects;
   readonly #registry: ConsumerRegistry;
-  readonly #onDrop: (registration: Registration, drop: Drop) => void;
+  readonly #onDrop: OnDrop;
   /** The messages since the last `settle`: all of them, and by the filtered consumers that they match. */
   #seqs: number[] = [];
   readonly #matching = new Map<readonly Registration[], number[]>();
@@ -41,7 +44,7 @@ export class DropCounter implements DropListener {
   #cause: DropCause = 'age';
   #atUs = 0 as TimestampUs;
 
-  constructor(stream: Subjects, registry: ConsumerRegistry, onDrop: (registration: Registration, drop: Drop) => void) {
+  constructor(stream: Subjects, registry: ConsumerRegistry, onDrop: OnDrop) {
     this.#stream = stream;
     this.#registry = registry;
     this.#onDrop = onDrop;
@@ -122,12 +125,16 @@ export class DropCounter implements DropListener {
     return lowest;
   }
 
-  /** Returns the consumers that may not have finished one of `seqs`, each with those that its filter matches. */
+  /**
+   * Returns the consumers that may not have finished one of `seqs`, each with those that its filter matches. Adds them at
+   * once to the open counts, whose consumers it leaves out.
+   */
   #affected(seqs: Seqs): Map<Registration, Seqs[]> {
     const affected = new Map<Registration, Seqs[]>();
     const addBehind = (registrations: Iterable<Registration>, matching: Seqs): void => {
       for (const registration of registrations) {
         const { replicated } = registration;
+        if (replicated.openCount?.add(matching, this.#cause, this.#atUs) === true) continue;
         if (isDurable(replicated) && replicated.deliveredStreamSeq < matching.at(-1)!)
           affected.getOrInsert(registration, []).push(matching);
       }
@@ -140,6 +147,7 @@ export class DropCounter implements DropListener {
       const { replicated } = registration;
       if (isDurable(replicated) && replicated.tracksBelow(seqs.at(-1)! + 1)) affected.getOrInsert(registration, []);
     }
+    spend(this.#registry.index.unfiltered.size);
     return affected;
   }
 
@@ -153,7 +161,11 @@ export class DropCounter implements DropListener {
     if (drop.count === 0) return;
     this.#registry.pages.willChange(replicated);
     replicated.dropped = withDrop(replicated.dropped, drop);
-    this.#onDrop(registration, drop);
+    const leaders = this.#onDrop(registration, drop);
+    const states = leaders === undefined ? [replicated] : [replicated, leaders];
+    if (states.some((state) => state.tracksAny || state.dropped?.lastUs !== drop.lastUs)) return;
+    const open = new OpenCount(states, Math.max(...states.map(reachedBy)), drop.lastUs);
+    for (const state of states) state.openCount = open;
   }
 }
 
@@ -180,11 +192,15 @@ function countTracked(state: ReplicatedConsumer, seqs: Seqs): number {
   return count;
 }
 
-/** Counts those that the consumer has not reached yet. */
-function countAhead(state: ReplicatedConsumer, matching: Seqs): number {
+function reachedBy(state: ReplicatedConsumer): number {
   // Only the initial list tells which older messages `last_per_subject` wants, and a replica may still be computing it.
   const leftOutThrough = state.config.deliverPolicy === 'last_per_subject' ? state.earlierEpochsThrough : 0;
-  const from = positionOf(matching, Math.max(state.deliveredStreamSeq, leftOutThrough) + 1);
+  return Math.max(state.deliveredStreamSeq, leftOutThrough);
+}
+
+/** Counts those that the consumer has not reached yet. */
+function countAhead(state: ReplicatedConsumer, matching: Seqs): number {
+  const from = positionOf(matching, reachedBy(state) + 1);
   const mayTrackAhead = state.jobs !== undefined && state.tracksBelow(matching.at(-1)! + 1);
   return mayTrackAhead ? matching.slice(from).filter((seq) => !state.tracks(seq)).length : matching.length - from;
 }
