@@ -11,6 +11,7 @@ const SEEDS = byTier({ merge: 1, all: 3 });
 for (const kind of byTier({ merge: MAIN_KINDS, all: KINDS })) testRuns(kind, SEEDS);
 for (const kind of byTier({ merge: [], all: ['clients', 'models', 'moving', 'taking', 'sick'] } as const))
   testReplay(kind);
+testFault('clients', { workloads: ['leakyQueue'], durationMs: 2000 }, ['entries that dropped jobs']);
 testFault('clients', { workloads: ['edges'], durationMs: 2000 }, [
   "copies with their origin's name",
   'links checked at rest',

@@ -24,6 +24,7 @@ import { counters } from './workloads/counters.ts';
 import { devices } from './workloads/devices.ts';
 import { dispatch } from './workloads/dispatch.ts';
 import { deadLetters, jobQueue } from './workloads/job-queue.ts';
+import { leakyQueue } from './workloads/leaky-queue.ts';
 import { library } from './workloads/library.ts';
 import { epochs } from './workloads/epochs.ts';
 import { drawJobSettings } from './workloads/modelled/consumer-plan.ts';
@@ -61,7 +62,7 @@ const COMMON_WORKLOADS = {
   ...MIXED_WORKLOADS,
   ...{ newStream, observer, devices, workers, deadLetters, replicaReads, edges },
   ...{ batches, branch, counters, library, quotas, retained, dispatch, sleepers, tinkering, archives, redrives },
-  ...{ uploads, newReaders, results },
+  ...{ uploads, leakyQueue, newReaders, results },
 };
 const COMMON_FAULTS = { ...MACHINE_FAULTS, ...OPERATIONS };
 export const WORKLOADS = { ...COMMON_WORKLOADS, backlogs };

@@ -22,6 +22,7 @@ import { Dispatch } from '../../../src/mqtt/publish/dispatch.ts';
 import { Consumers } from '../../../src/mqtt/store/consumers.ts';
 import { HeldMessages } from '../../../src/mqtt/store/held-messages.ts';
 import { ReceivedSeries } from '../../../src/router/received-series.ts';
+import { DropTally } from '../../../src/stream/removal/drop-tally.ts';
 import { faulty, type Faulty, sound } from '../faulty.ts';
 import type { Plan } from '../plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -244,6 +245,13 @@ export const CONSUMER_BUGS = {
     plan: { durationMs: 2000 },
   },
 
+  uncountedJob: {
+    what: 'a queue does not count the jobs that it drops without a consumer',
+    changes: [faulty(DropTally, { addJobs: () => undefined })],
+    symptom: /has vanished/,
+    kind: 'clients',
+    plan: { workloads: ['leakyQueue'], faults: [], drills: undefined, durationMs: 3000 },
+  },
   refusedLetter: {
     what: 'a refused dead letter ends its message',
     changes: [takingAsStored('refused')],
