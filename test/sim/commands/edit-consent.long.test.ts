@@ -1,5 +1,6 @@
 /** Tests the consent to edits against the server: if a message is gone after an edit, the rule has asked. */
 import assert from 'node:assert/strict';
+import { THIRD_TIER } from '../../harness/seeds.ts';
 import { answerTo } from '../clients/console.ts';
 import { api, fetch, streamInfo } from '../clients/jetstream.ts';
 import { Random } from '../random.ts';
@@ -10,6 +11,7 @@ import { runCommand } from './simulated-tool.ts';
 const SECOND = 1e9;
 const HOUR = 3600 * SECOND;
 const SINGLE = { nodes: 1, isTestOnly: true };
+const SLOW = { ...SINGLE, ...THIRD_TIER };
 const DRAWS = 240;
 const DRAWS_AT_ONCE = 40;
 /** Sweeps, short ages and short inactive thresholds end within this time. */
@@ -117,7 +119,7 @@ async function tryEdit(stage: Stage, random: Random, number: number): Promise<st
   return (await held(stage, name)) < before ? consent.replaceAll(/=\d+/g, '') : undefined;
 }
 
-scenario('a drawn edit removes messages only with consent, and each rule is needed', SINGLE, async (stage) => {
+scenario('a drawn edit removes messages only with consent, and each rule is needed', SLOW, async (stage) => {
   // The draws don't depend on the server's timing, so the same rules are reached after any change of it.
   const random = new Random(Number(process.env['SIM_SEED'] ?? 1));
   const removing = new Set<string | undefined>();

@@ -5,7 +5,9 @@
  *
  * The stream's own count lives in each replica's memory, so the books are checked for each entry on each replica.
  */
+import assert from 'node:assert/strict';
 import type { Seq } from '../../../src/base/brand.ts';
+import { ConsumerRegistry } from '../../../src/consumer/consumer-registry.ts';
 import type { LogIndex } from '../../../src/raft/index.ts';
 import {
   ENTRY_CONSUMER_PROGRESS,
@@ -98,6 +100,7 @@ function booksOf({ instance, consumers }: Replica): Books {
   const { firstSeq, lastSeq } = instance.state();
   const live: number[] = [];
   for (let seq = instance.nextLive(firstSeq); seq <= lastSeq; seq = instance.nextLive((seq + 1) as Seq)) live.push(seq);
+  assert(consumers.registry instanceof ConsumerRegistry);
   const ofConsumer = consumers.registry.get('work')?.replicated.dropped?.count ?? 0;
   return { live, lastSeq, dropped: ofConsumer + (instance.dropped?.count ?? 0) };
 }
