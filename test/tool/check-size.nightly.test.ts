@@ -12,7 +12,7 @@ system_account: SYS
 no_auth_user: shop`;
 const STREAMS = 1000;
 const CONSUMERS_EACH = 10;
-const CREATED_AT_ONCE = 20;
+const CREATED_AT_ONCE = 10;
 const MAX_MS = 5000;
 
 const millrace = commandLine({ nodes: 3, config: ACCOUNTS });
@@ -21,6 +21,8 @@ test('server check takes under five seconds, for an account and for the system l
   await using connection = await connect({ servers: millrace.url.split(',') });
   const request = async (subject: string, body: object): Promise<void> => {
     const answer = await connection.request(subject, JSON.stringify(body), { timeout: 60_000 });
+    // A busy machine may cause an election.
+    if (answer.string().includes('"err_code":10008')) return request(subject, body);
     assert.doesNotMatch(answer.string(), /"error"/);
   };
   const create = async (name: string): Promise<void> => {
@@ -36,12 +38,14 @@ test('server check takes under five seconds, for an account and for the system l
   for (let first = 0; first < STREAMS; first += CREATED_AT_ONCE)
     await Promise.all(Array.from({ length: CREATED_AT_ONCE }, (_, at) => create(`S${first + at}`)));
 
+  const times: number[] = [];
   for (const login of ['--user shop --password shop', '--user admin --password secret']) {
     const begin = performance.now();
     const { stdout } = await millrace.run(shellWords(`server check ${login}`));
     const tookMs = Math.round(performance.now() - begin);
     t.diagnostic(`${login}: ${tookMs} ms`);
     assert.match(stdout, /1 job without a consumer/);
-    assert.ok(tookMs < MAX_MS, `${login}: ${tookMs} ms`);
+    times.push(tookMs);
   }
+  assert.ok(Math.max(...times) < MAX_MS, `${times.join(' and ')} ms`);
 });
