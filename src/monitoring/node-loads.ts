@@ -205,7 +205,8 @@ function replicaLoad(node: RunningJetStream, local: LocalStream): ReplicaLoad {
     progress: (consumer?: string) => consumers.progress(consumer),
     refusals: () =>
       [...instance.refusals]
-        .filter(([errCode]) => isFaultOfStream(errCode))
+        // The broker relies on a refusal to recognise a repeated message of QoS 2.
+        .filter(([errCode]) => isFaultOfStream(errCode) && !assignment.name.startsWith(MQTT_STREAM_PREFIX))
         .map(([, { description, atUs }]) => ({
           reason: description,
           secondsAgo: secondsBetween(atUs, instance.runtime.wallUs()),
