@@ -13,6 +13,7 @@ function watchedNode(
   liveMib: number,
   name = 'a',
   nodes = [name],
+  trim = (): void => undefined,
 ): (seconds: number, cores: number, garbageMib?: number) => Promise<number> {
   const runtime = new FakeRuntime();
   let [usedMs, heldMib, collections] = [0, liveMib, 0];
@@ -22,7 +23,14 @@ function watchedNode(
   };
   const upkeepSchedule = new UpkeepSchedule(runtime);
   upkeepSchedule.share(name, nodes);
-  new GarbageWatch({ runtime, upkeepSchedule, usedMs: () => usedMs, heldBytes: () => heldMib * MIB, collect }).start();
+  new GarbageWatch({
+    runtime,
+    upkeepSchedule,
+    usedMs: () => usedMs,
+    heldBytes: () => heldMib * MIB,
+    collect,
+    trim,
+  }).start();
   return async (seconds, cores, garbageMib = 0) => {
     for (let second = 0; second < seconds; second++) {
       usedMs += cores * 1000;
@@ -69,4 +77,22 @@ test('a large node that is idle collects once what a brief burst has left', asyn
     [await after(1, 0.2, 50), await after(60, 0), await after(1, 0.2, 200), await after(60, 0)],
     [0, 0, 0, 1],
   );
+});
+
+test('a node returns freed memory to the system in the next idle round after it fell idle, and never while it works', async () => {
+  let trims = 0;
+  const after = watchedNode(20, 'a', ['a'], () => void trims++);
+  const counts: number[] = [];
+  for (const [seconds, cores] of [
+    [20, 1],
+    [5, 0],
+    [20, 1],
+    [5, 0],
+    [5, 0],
+    [300, 0],
+  ] as const) {
+    await after(seconds, cores, 100 * cores);
+    counts.push(trims);
+  }
+  assert.deepEqual(counts, [0, 0, 0, 1, 2, 2]);
 });

@@ -1,6 +1,7 @@
-/** Tests when the young generation may grow and V8's options are set, and that V8 obeys. */
+/** Tests when the young generation may grow and V8's options are set, and that V8 and the allocator obey. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { isBuiltin } from 'node:module';
 import { test } from 'node:test';
 import { tuneV8 } from '../../src/node/v8-tuning.ts';
 import { FakeRuntime } from '../stream/stream-fixture.ts';
@@ -106,4 +107,26 @@ test('V8 follows its option for the growth of the young generation while it runs
   const output = execFileSync(process.execPath, ['--no-incremental-marking', '-e', program], { encoding: 'utf8' });
   const [held, grown] = JSON.parse(output) as [number, number];
   assert.ok(held <= 4 * MIB && grown >= 8 * MIB, output);
+});
+
+const hasGlibc = 'glibcVersionRuntime' in (process.report.getReport() as { header: object }).header;
+const cannotTrim = !hasGlibc || !isBuiltin('node:ffi');
+
+test('a large node returns the pages of freed buffers that lie between live ones', { skip: cannotTrim }, () => {
+  const program = `
+    import { ProcessMemory } from './src/node/memory/process-memory.ts';
+    const memory = new ProcessMemory();
+    let buffers = Array.from({ length: 1000 }, () => Buffer.allocUnsafeSlow(100_000).fill(1));
+    buffers = buffers.filter((_, i) => i % 20 === 19);
+    memory.collectNow();
+    const before = memory.read(0).resident;
+    memory.trim();
+    console.log(before - memory.read(0).resident, buffers.length);`;
+  const env = { ...process.env, MILLRACE_MEMORY_LIMIT: String(1024 * MIB) };
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], {
+    encoding: 'utf8',
+    env,
+  });
+  assert.equal(stderr, '');
+  assert.ok(parseInt(stdout, 10) > 60 * MIB, stdout);
 });

@@ -25,6 +25,8 @@ export interface GarbageWatchOptions {
   readonly runtime: Runtime;
   readonly upkeepSchedule: UpkeepSchedule;
   readonly collect: () => Promise<unknown>;
+  /** Returns freed memory to the system. */
+  readonly trim: () => void;
   /** Processor time that the process has used. */
   readonly usedMs: () => number;
   /** Bytes of objects and buffers, including garbage. */
@@ -37,6 +39,8 @@ export class GarbageWatch {
   #workMs = 0;
   /** The least that the node has held since the last collection began. */
   #leastBytes = Infinity;
+  /** A trim follows a round after the collection of an idle node, because V8 frees the buffers with a delay. */
+  #isTrimDue = false;
   #timer: Timer | undefined;
 
   constructor(options: GarbageWatchOptions) {
@@ -50,7 +54,7 @@ export class GarbageWatch {
     // A timer that fires a little early must not find the same slot again.
     const periodMs = upkeepSchedule.untilSlotMs(UPKEEP_ROUND_MS / 2) ?? UPKEEP_ROUND_MS;
     this.#timer = runtime.after(periodMs, () => {
-      if (this.#fellIdle({ spentMs: usedMs() - beforeMs, periodMs }) || this.#hasGrown()) this.#collect();
+      this.#look({ spentMs: usedMs() - beforeMs, periodMs });
       this.start();
     });
   }
@@ -59,12 +63,19 @@ export class GarbageWatch {
     this.#timer?.cancel();
   }
 
-  #fellIdle({ spentMs, periodMs }: { readonly spentMs: number; readonly periodMs: number }): boolean {
+  #look({ spentMs, periodMs }: { readonly spentMs: number; readonly periodMs: number }): void {
     const isIdle = spentMs < periodMs * IDLE_SHARE;
     if (!isIdle) this.#workMs += spentMs;
-    if (!isIdle || (this.#workMs < GARBAGE_WORK_MS && this.#grownBytes() <= IDLE_GROWTH_BYTES)) return false;
-    this.#workMs = 0;
-    return true;
+    const fellIdle = isIdle && (this.#workMs >= GARBAGE_WORK_MS || this.#grownBytes() > IDLE_GROWTH_BYTES);
+    if (isIdle && this.#isTrimDue) {
+      this.#isTrimDue = false;
+      this.#options.trim();
+    }
+    if (fellIdle) {
+      this.#workMs = 0;
+      this.#isTrimDue = true;
+    }
+    if (fellIdle || this.#hasGrown()) this.#collect();
   }
 
   #hasGrown(): boolean {

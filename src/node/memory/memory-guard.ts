@@ -28,7 +28,7 @@ import {
 } from '../../base/memory/memory-pressure.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import { COLLECTION_PAUSE, MEMORY_POLLS } from '../time-limits.ts';
-import type { MemoryMeter, MemoryReading } from './process-memory.ts';
+import { LARGE_NODE_BYTES, type MemoryMeter, type MemoryReading } from './process-memory.ts';
 
 const MIB = 2 ** 20;
 const KINDS = ['process', 'heap'] as const;
@@ -53,7 +53,7 @@ const SMALL_BYTES = MIB;
  * V8 may put off collections only on a large node that uses a small share of its limit, garbage included. So the extra
  * garbage is gone well before half of the limit is used, where a restore begins to save memory.
  */
-const ROOM_FOR_GARBAGE = { minLimitBytes: 1024 * MIB, maxUsedShare: 1 / 3 };
+const GARBAGE_BELOW_SHARE = 1 / 3;
 
 export interface MemoryGuardOptions {
   readonly meter: MemoryMeter;
@@ -176,7 +176,7 @@ export class MemoryGuard implements NodeMemory {
 
   #hasRoomForGarbage(used: MemoryAmounts): boolean {
     const limit = this.limits.process;
-    return limit >= ROOM_FOR_GARBAGE.minLimitBytes && used.process < limit * ROOM_FOR_GARBAGE.maxUsedShare;
+    return limit >= LARGE_NODE_BYTES && used.process < limit * GARBAGE_BELOW_SHARE;
   }
 
   /**

@@ -7,6 +7,8 @@ import { memoryLimitBytes } from '../../base/platform/memory-limit.ts';
 import { memoryUsage } from '../../base/platform/memory-usage.ts';
 
 const MIB = 2 ** 20;
+/** From this limit on, speed matters more than room. `bin/millrace` has the same number. */
+export const LARGE_NODE_BYTES = 1024 * MIB;
 /** Allowance for memory that V8 doesn't count: LevelDB, stacks, and gaps between allocations. */
 const UNCOUNTED_BYTES = 64 * MIB;
 const UNCOUNTED_SHARE = 0.25;
@@ -35,6 +37,8 @@ export interface MemoryMeter {
   compact(): Promise<unknown>;
   /** Stops the process for a full collection, and frees the buffers and pages that it finds unused. */
   collectNow?(): void;
+  /** Returns to the system the pages of freed buffers, which the allocator of a large node keeps for reuse. */
+  trim?(): void;
 }
 
 export class ProcessMemory implements MemoryMeter {
@@ -55,14 +59,20 @@ export class ProcessMemory implements MemoryMeter {
     return { process: Math.min(resident ?? rss, upperBound), heap: heapUsed, resident };
   }
 
-  /** No other interface of Node.js starts an incremental collection. Its warning about being experimental is dropped. */
+  /** No other interface of Node.js starts an incremental collection. */
   collect(): Promise<unknown> {
-    const emitWarning = process.emitWarning.bind(process);
-    process.emitWarning = () => undefined;
+    return withoutWarnings(() => measureMemory({ execution: 'eager' }));
+  }
+
+  /** By itself, glibc returns only what lies above the last allocation in use. */
+  trim(): void {
+    if (this.limits.process < LARGE_NODE_BYTES) return;
     try {
-      return measureMemory({ execution: 'eager' });
-    } finally {
-      process.emitWarning = emitWarning;
+      const ffi = withoutWarnings(() => process.getBuiltinModule('node:ffi'));
+      using libc = ffi.dlopen('libc.so.6', { malloc_trim: { arguments: ['u64'], return: 'i32' } });
+      libc.functions.malloc_trim(0n);
+    } catch {
+      // The system has no glibc, or Node.js has no FFI, like its first releases of version 26. The pages then stay.
     }
   }
 
@@ -92,6 +102,17 @@ export class ProcessMemory implements MemoryMeter {
       return;
     gc({ type: 'major', flavor: 'last-resort' });
     this.#largestHeapBytes = 0;
+  }
+}
+
+/** Drops the warning that Node.js prints at the first use of an experimental feature. */
+function withoutWarnings<T>(use: () => T): T {
+  const emitWarning = process.emitWarning.bind(process);
+  process.emitWarning = () => undefined;
+  try {
+    return use();
+  } finally {
+    process.emitWarning = emitWarning;
   }
 }
 
