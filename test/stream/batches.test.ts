@@ -50,6 +50,35 @@ test('an atomic batch is one log entry, separate from messages before and after 
   assert.deepEqual(readAll(stream), ['1 b ', '2 a ', '3 a ', '4 c ']);
 });
 
+test('atomic batches that waited for the disk share writes, up to a number and a size', async () => {
+  const { group, submit } = await openFixture({ allowAtomic: true });
+  const writesFor = async (count: number, bytes: number): Promise<number[]> => {
+    for (let i = 0; i < count; i++) submit([{ ...member('u', 1, COMMIT), payload: 'p'.repeat(bytes) }]);
+    const writes: number[] = [];
+    for (; group.pending.length > 0; await group.step()) writes.push(group.pending.length);
+    return writes;
+  };
+  assert.deepEqual(await writesFor(100, 1), [1, 64, 35]);
+  assert.deepEqual(await writesFor(4, 200_000), [1, 2, 1]);
+});
+
+test('batches that share a write keep their order, and each is stored or refused by itself', async () => {
+  const { group, submit, stream } = await openFixture({ allowAtomic: true }, THREE);
+  submit([{ subject: 'b' }]);
+  const batchAfter = (seq: number): ReturnType<typeof submit> =>
+    submit([member('u', 1, { 'Nats-Expected-Last-Sequence': String(seq) }), member('u', 2, COMMIT)]);
+  const results = [1, 1, 3].map(batchAfter);
+  submit([{ subject: 'c' }]);
+  await group.step();
+  assert.equal(group.pending.length, 4);
+  await group.run();
+  assert.deepEqual(
+    results.map((result) => errorCode(replies(result)[1])),
+    [undefined, 10071, undefined],
+  );
+  assert.deepEqual(readAll(stream), ['1 b ', '2 a ', '3 a ', '4 a ', '5 a ', '6 c ']);
+});
+
 test('a refused batch changes nothing, neither on the leader nor on a follower', async () => {
   const { group, submit, stream, machine, followers } = await openFixture({ allowAtomic: true }, { members: 2 });
   const result = submit([member('u', 1), member('u', 2, { ...COMMIT, 'Nats-Expected-Stream': 'T' })]);
