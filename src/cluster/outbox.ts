@@ -6,6 +6,7 @@
  * frames are collected for the next one. With one packet per frame, a busy node would queue frames faster than it could
  * send them.
  */
+import { releaseFrame } from '../base/bytes/spare-buffers.ts';
 import { dropFirst } from '../base/collections/collections.ts';
 import type { Runtime } from '../base/runtime.ts';
 import { encodePacket } from './wire/packet.ts';
@@ -19,7 +20,7 @@ const FRAME_OVERHEAD_BYTES = 16;
 /** Slots of sent frames are removed at the latest when there are this many. */
 const COMPACT_SLOTS = 4096;
 
-/** Writes a packet. Calls `written` when the stream can accept another one. */
+/** Writes a packet. Calls `written` when the stream can accept another one, and no longer uses this one's memory. */
 export type WritePacket = (packet: Buffer, written: () => void) => void;
 
 export class Outbox {
@@ -108,13 +109,17 @@ export class Outbox {
   #writePacket(end: number): void {
     const packet = encodePacket(this.#kinds, this.#bodies, this.#head, end);
     let bytes = 0;
-    for (let i = this.#head; i < end; i++) bytes += this.#bodies[i]!.length + FRAME_OVERHEAD_BYTES;
+    for (let i = this.#head; i < end; i++) {
+      bytes += this.#bodies[i]!.length + FRAME_OVERHEAD_BYTES;
+      releaseFrame(this.#bodies[i]!);
+    }
     this.#queuedBytes -= bytes;
     this.#head = end;
     this.#compact();
     this.#writingBytes += bytes;
     this.#idle = false;
     this.#write(packet, () => {
+      releaseFrame(packet);
       this.#writingBytes -= bytes;
       if (!this.#closed && !this.#flushDue) this.#flush();
     });

@@ -16,6 +16,8 @@ const ROUNDING = 1 / 16;
 /** Oldest first. */
 const spares: { readonly bytes: number; readonly memory: WeakRef<ArrayBufferLike> }[] = [];
 let spareBytes = 0;
+/** The memory of the buffers from `takeFrame` that have not been released. */
+const frames = new WeakSet<ArrayBufferLike>();
 
 /** True if a buffer of this length is reused after `giveBackBuffer`. */
 export function isReusedLength(bytes: number): boolean {
@@ -42,4 +44,20 @@ export function giveBackBuffer({ buffer, length }: Buffer): void {
   spares.push({ bytes: buffer.byteLength, memory: new WeakRef(buffer) });
   spareBytes += buffer.byteLength;
   while (spareBytes > MAX_SPARE_BYTES || spares.length > MAX_SPARES) spareBytes -= spares.shift()!.bytes;
+}
+
+/**
+ * Returns a buffer for bytes that go to one other node. Send it once, and don't use it afterwards: the link releases it
+ * as soon as it has copied the bytes. A frame that is never sent is simply garbage.
+ */
+export function takeFrame(bytes: number): Buffer {
+  if (!isReusedLength(bytes)) return Buffer.allocUnsafe(bytes);
+  const frame = takeBuffer(bytes);
+  frames.add(frame.buffer);
+  return frame;
+}
+
+/** Reuses the memory of `frame` if that is from `takeFrame`. Any other buffer stays its owner's. */
+export function releaseFrame(frame: Buffer): void {
+  if (frame.length > MIN_BYTES && frames.delete(frame.buffer)) giveBackBuffer(frame);
 }

@@ -12,6 +12,7 @@ export const MAX_FRAME_BYTES = 88 * 1024 * 1024;
 
 /** A stream that a peer opened, to which this node writes. */
 export interface Outlet {
+  /** Once `written` is called, the packet's memory is used for other bytes. */
   write(packet: Buffer, written: () => void): void;
   /** Ends the stream and sends `reason` to the peer. `ended` is not called afterwards. */
   end(reason: LinkFailure): void;

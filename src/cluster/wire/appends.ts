@@ -5,6 +5,7 @@
  * code.
  */
 import { varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { takeFrame } from '../../base/bytes/spare-buffers.ts';
 import type {
   AppendEntries,
   AppendEntriesReply,
@@ -54,7 +55,7 @@ function encodeJournal({ counter }: JournalCounter): Buffer {
 function encodeAppends(appends: readonly Append[]): Buffer {
   let bytes = 0;
   for (const append of appends) bytes = putMessage(undefined, bytes, append);
-  const frame = Buffer.allocUnsafe(bytes);
+  const frame = takeFrame(bytes);
   let at = 0;
   for (const append of appends) at = putMessage(frame, at, append);
   return frame;

@@ -4,6 +4,7 @@
  */
 import protobuf from 'protobufjs/minimal.js';
 import { varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { takeFrame } from '../../base/bytes/spare-buffers.ts';
 
 /** Protobuf tags of `Packet.frames`, `Frame.kind` and `Frame.body`. */
 const FRAMES_TAG = 0x0a;
@@ -19,7 +20,7 @@ export function encodePacket(kinds: readonly number[], bodies: readonly Buffer[]
     const length = frameBytes(kinds[i]!, bodies[i]!);
     bytes += fieldBytes(length) + length;
   }
-  const packet = Buffer.allocUnsafe(bytes);
+  const packet = takeFrame(bytes);
   for (let i = from, at = 0; i < to; i++) {
     const body = bodies[i]!;
     at = writeField(packet, at, FRAMES_TAG, frameBytes(kinds[i]!, body));

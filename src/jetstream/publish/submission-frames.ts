@@ -11,6 +11,7 @@
  */
 import type { Seq } from '../../base/brand.ts';
 import { ByteReader, ByteWriter } from '../../base/bytes/byte-cursors.ts';
+import { takeFrame } from '../../base/bytes/spare-buffers.ts';
 import type { GroupId, LogIndex } from '../../raft/index.ts';
 import type { BatchReply, SubmissionException, SubmissionOutcome } from '../../stream/index.ts';
 
@@ -58,7 +59,7 @@ export function encodeSubmission({ group, id, count, term, batchReplies, message
   const replies = batchReplies.map(({ reply }) => Buffer.from(reply));
   const replyBytes = replies.reduce((sum, reply) => sum + BATCH_REPLY_HEADER_BYTES + reply.length, 0);
   const headerBytes = SUBMISSION_HEADER_BYTES + (term === undefined ? 0 : TERM_BYTES);
-  const writer = new ByteWriter(Buffer.allocUnsafe(headerBytes + replyBytes + messages.length));
+  const writer = new ByteWriter(takeFrame(headerBytes + replyBytes + messages.length));
   writer.u32(group).u32(id).u32(count);
   if (term === undefined) writer.u32(replies.length);
   else writer.u32(replies.length + HAS_TERM).f64(term);

@@ -23,7 +23,8 @@
  * Frames of two further versions hold a subject filter instead of records (slow-readers.ts).
  */
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
-import { copyBytes, enlarged, varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { copyBytes, varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
+import { releaseFrame, takeFrame } from '../../base/bytes/spare-buffers.ts';
 import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
 import { emptyPosition, type SeriesPosition } from '../../base/delivery/series-position.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -89,7 +90,7 @@ export class FrameBuilder {
   /** Begins a frame. `onlyTraces`: its messages must not be delivered. It grows beyond `expectedBytes` if it must. */
   begin(account: string, { onlyTraces = false, expectedBytes = INITIAL_FRAME_BYTES } = {}): void {
     const name = Buffer.from(account);
-    this.#frame = Buffer.allocUnsafeSlow(expectedBytes + name.length);
+    this.#frame = takeFrame(expectedBytes + name.length);
     this.#frame[0] = onlyTraces ? TRACES_VERSION : VERSION;
     this.#used = copyBytes(this.#frame, writeVarint(this.#frame, 1, name.length), name, 0, name.length);
   }
@@ -148,7 +149,7 @@ export class FrameBuilder {
     this.#used = copyBytes(frame, at, message.buffer, message.payloadStart, message.payloadEnd);
   }
 
-  /** Returns the finished frame, which then belongs to the caller. */
+  /** Returns the finished frame, which the caller may send once. */
   take(): Buffer {
     const frame = this.#frame.subarray(0, this.#used);
     this.#frame = NO_BYTES;
@@ -158,7 +159,11 @@ export class FrameBuilder {
 
   #reserve(bytes: number): void {
     const needed = this.#used + bytes;
-    if (needed > this.#frame.length) this.#frame = enlarged(this.#frame, this.#used, needed);
+    if (needed <= this.#frame.length) return;
+    const larger = takeFrame(Math.max(needed, this.#frame.length * 2));
+    this.#frame.copy(larger, 0, 0, this.#used);
+    releaseFrame(this.#frame);
+    this.#frame = larger;
   }
 }
 
