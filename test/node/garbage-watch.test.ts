@@ -13,7 +13,7 @@ function watchedNode(
   liveMib: number,
   name = 'a',
   nodes = [name],
-  trim = (): void => undefined,
+  trim: () => void = () => undefined,
 ): (seconds: number, cores: number, garbageMib?: number) => Promise<number> {
   const runtime = new FakeRuntime();
   let [usedMs, heldMib, collections] = [0, liveMib, 0];
@@ -81,7 +81,7 @@ test('a large node that is idle collects once what a brief burst has left', asyn
 
 test('a node returns freed memory to the system in the next idle round after it fell idle, and never while it works', async () => {
   let trims = 0;
-  const after = watchedNode(20, 'a', ['a'], () => void trims++);
+  const after = watchedNode(20, 'a', ['a'], () => trims++);
   const counts: number[] = [];
   for (const [seconds, cores] of [
     [20, 1],

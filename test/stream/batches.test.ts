@@ -55,7 +55,10 @@ test('atomic batches that waited for the disk share writes, up to a number and a
   const writesFor = async (count: number, bytes: number): Promise<number[]> => {
     for (let i = 0; i < count; i++) submit([{ ...member('u', 1, COMMIT), payload: 'p'.repeat(bytes) }]);
     const writes: number[] = [];
-    for (; group.pending.length > 0; await group.step()) writes.push(group.pending.length);
+    while (group.pending.length > 0) {
+      writes.push(group.pending.length);
+      await group.step();
+    }
     return writes;
   };
   assert.deepEqual(await writesFor(100, 1), [1, 64, 35]);
