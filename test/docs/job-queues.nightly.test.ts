@@ -81,13 +81,11 @@ test('a worker that publishes a result passes its job on to the second stage', a
 });
 
 test("the page's schedule is stored, and is refused without its TTL", async () => {
-  const block = blocksOf('sh').find((each) => each.includes('--schedule'))!;
-  const [edit, publish] = block
-    .trim()
-    .split('\n')
-    .map((line) => shellWords(line).slice(1));
-  await millrace.output(edit!);
-  assert.match((await millrace.run(publish!.slice(0, -2))).stderr, /Nats-TTL: never/);
-  await millrace.output(publish!);
-  assert.match(await millrace.output(['stream', 'get', 'INVOICES', '-S', 'later.reminder-17']), /Nats-TTL: never/);
+  const publish = shellWords(/^millrace (pub .*--schedule 30d.*)$/m.exec(PAGE)![1]!);
+  assert.match((await millrace.run(publish.slice(0, -2))).stderr, /Nats-TTL: never/);
+  await millrace.output(publish);
+  assert.match(
+    await millrace.output(['stream', 'get', 'INVOICES', '-S', 'invoices.later.reminder-17']),
+    /Nats-TTL: never/,
+  );
 });
