@@ -124,3 +124,14 @@ test('a publish at a limit changes no state of a consumer that lags', async (con
   for (let count = 0; count < 10; count++) await group.store('a');
   assert.deepEqual([changes.mock.callCount(), group.info('B').dropped?.count], [0, 11]);
 });
+
+test('no replica counts further drops for a consumer whose update has left out the durable name', async () => {
+  const group = await openGroup(1);
+  for (const name of ['A', 'B']) await group.create(consumerConfig({ name, durableName: name }));
+  await group.storeMany(6, 'a');
+  await group.create(consumerConfig({ name: 'A', durableName: '' }));
+  await group.storeMany(4, 'a');
+  await group.run(1000);
+  const counts = group.replicas.map(({ consumers }) => consumers.info('A')?.dropped?.count);
+  assert.deepEqual(counts, [1, 1, 1]);
+});

@@ -134,9 +134,9 @@ export class DropCounter implements DropListener {
     const addBehind = (registrations: Iterable<Registration>, matching: Seqs): void => {
       for (const registration of registrations) {
         const { replicated } = registration;
-        if (replicated.openCount?.add(matching, this.#cause, this.#atUs) === true) continue;
-        if (isDurable(replicated) && replicated.deliveredStreamSeq < matching.at(-1)!)
-          affected.getOrInsert(registration, []).push(matching);
+        // An update may have left out the durable name since the count was opened.
+        if (!isDurable(replicated) || replicated.openCount?.add(matching, this.#cause, this.#atUs) === true) continue;
+        if (replicated.deliveredStreamSeq < matching.at(-1)!) affected.getOrInsert(registration, []).push(matching);
       }
     };
     addBehind(this.#registry.index.unfiltered, seqs);
