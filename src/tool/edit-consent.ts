@@ -15,7 +15,7 @@ export interface PlannedEdit {
   readonly stream: string;
   readonly edit: Edit;
   /** The stream, if the command has read it already. */
-  readonly info?: StreamInfo;
+  readonly info?: StreamFacts;
 }
 
 /** Undefined if the call fails, unless its stream or consumer is missing. A user may change what it may not see. */

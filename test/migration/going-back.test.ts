@@ -243,4 +243,15 @@ for (const variable of ['PEER', 'OLD_PEER']) {
       );
     }),
   );
+
+  test(`a lower limit with discard: new removes no message from ${variable} without consent`, options, () =>
+    withServers({ nodes: 1, binary: binary! }, async ({ first }) => {
+      const tool = new CommandLine(first.url);
+      for (const line of ['stream add JOBS --subjects job --discard new', 'pub job waiting --count 5 --jetstream'])
+        assert.equal((await tool.run(shellWords(line))).code, 0, line);
+      const { stderr } = await tool.run(shellWords('stream edit JOBS --max-msgs 2'));
+      assert.equal(stderr.includes('not done without --force'), variable === 'OLD_PEER');
+      assert.match((await tool.run(shellWords('stream info JOBS --json'))).stdout, /"messages": 5,/);
+    }),
+  );
 }

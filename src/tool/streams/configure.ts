@@ -96,6 +96,9 @@ export const EDIT = command({
   },
 });
 
+/** From this minor version on at the latest, `nats-server` 2 leaves a stream with `discard: new` above a lower limit. */
+const KEEPS_EXCESS_SINCE = 15;
+
 interface EditOptions {
   readonly dryRun: boolean;
   readonly force: boolean;
@@ -113,7 +116,10 @@ export async function editStream(
   const before = info.config;
   const changes = differences(before, after);
   await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
-  const plan = { stream: before.name, edit: { kind: 'stream', config: after }, info, force } as const;
+  // Older versions of nats-server trim a stream to a lower limit whatever its discard policy.
+  const policy = (await context.api()).isBefore(KEEPS_EXCESS_SINCE) ? { discard: 'old' } : {};
+  const edit = { kind: 'stream', config: { ...after, ...policy } } as const;
+  const plan = { stream: before.name, edit, info: { ...info, config: { ...before, ...policy } }, force };
   if (dryRun) {
     await sayWhatStays(context, plan);
     if (context.output.json) await context.output.document(after, String);
