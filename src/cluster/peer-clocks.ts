@@ -1,7 +1,7 @@
 /**
  * Compares this node's clock with those of its peers, so that a start with a wrong clock doesn't pass for a long outage.
- * Each peer sends its time whenever it calls, which a peer with a route to this node does every few seconds. A reading
- * that was delayed makes this node seem ahead, and that can only make messages expire later.
+ * Each peer sends its time whenever it calls, which a connected peer does every few seconds. A reading that was delayed
+ * makes this node seem ahead, and that can only make messages expire later.
  */
 import type { NodeId } from '../base/brand.ts';
 import { majorityOf } from '../base/majority.ts';

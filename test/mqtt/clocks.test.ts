@@ -1,6 +1,7 @@
 /** Tests that a wrong clock ends no session, publishes no will early, and drops no message that waits for a device. */
 import assert from 'node:assert/strict';
 import { DAY_MS } from '../../src/base/time/units.ts';
+import { PROBE_WHEN_COMPLETE_MS } from '../../src/cluster/time-limits.ts';
 import { scenario } from '../sim/scenario.ts';
 import type { ServerNode } from '../sim/server-node.ts';
 import type { Stage } from '../sim/stage.ts';
@@ -84,6 +85,19 @@ const WRONG_CLOCKS: Readonly<Record<string, WrongClock>> = {
     before: ({ world }, nodes) => {
       nodes[2]!.setClock(EXPIRY_MS);
       return world.sleep(1.25 * EXPIRY_MS);
+    },
+  },
+  'all nodes started ahead and have been corrected, and routes lead only to the last': {
+    before: async (stage, nodes) => {
+      for (const node of nodes) {
+        node.cutPower();
+        node.reload((config) => config.replace(/(?<=routes: \[).*, /, ''));
+        node.setClock(DAY_MS);
+      }
+      for (const node of nodes) node.start();
+      await stage.healthy();
+      await setClocks(stage, nodes, 0);
+      await stage.world.sleep(1.25 * PROBE_WHEN_COMPLETE_MS);
     },
   },
   "the device's node is behind": { before: (stage, nodes) => setClocks(stage, nodes.slice(0, 1), -DAY_MS) },
