@@ -1,5 +1,6 @@
 /** Reads, writes and compares configurations as JSON documents. */
 import { readFile, writeFile } from 'node:fs/promises';
+import { isSettingKey } from '../base/api/setting-keys.ts';
 import { isObject } from '../base/text/json-fields.ts';
 import type { Context } from './context.ts';
 import { ToolError } from './failure.ts';
@@ -49,12 +50,18 @@ export interface Difference {
 
 /** Returns the fields whose values differ, sorted by name. */
 export function differences(before: object, after: object): readonly Difference[] {
-  const was = new Map<string, unknown>(Object.entries(before));
-  const is = new Map<string, unknown>(Object.entries(after));
+  const [was, is] = [fieldsOf(before), fieldsOf(after)];
   return [...new Set([...was.keys(), ...is.keys()])]
     .sort()
     .map((field) => ({ field, before: shown(field, was.get(field)), after: shown(field, is.get(field)) }))
     .filter((difference) => difference.before !== difference.after);
+}
+
+/** Each key of the metadata is a field of its own, except those that begin with `_`, which the server sets. */
+function fieldsOf({ metadata, ...fields }: { readonly metadata?: object | null }): Map<string, unknown> {
+  const own = Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith('_'));
+  const named = own.map(([key, value]) => [isSettingKey(key) ? key : `metadata.${key}`, value as unknown] as const);
+  return new Map([...Object.entries(fields), ...named]);
 }
 
 export function differencesText(changes: readonly Difference[]): string {
