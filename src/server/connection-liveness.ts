@@ -1,11 +1,9 @@
 /** Decides when to send a PING to a client and when to close its connection, and measures the round trip. */
 import type { Runtime } from '../base/runtime.ts';
-import { FIRST_PING_MS, MIN_KEEP_ALIVE_MS, ROUND_TRIP_AGE_MS } from './time-limits.ts';
+import { FIRST_PING_MS, ROUND_TRIP_AGE_MS } from './time-limits.ts';
 import type { PongWait } from './transport/peer-progress.ts';
 
 const FIRST_PING_JITTER = 0.2;
-/** Two intervals between a client's PINGs count as equal if they differ by less than this part. */
-const TIMER_TOLERANCE = 0.1;
 
 export type LivenessAction = 'none' | 'ping' | 'stale';
 
@@ -23,9 +21,6 @@ export class ConnectionLiveness {
   #roundTripMs: number | undefined;
   #greetingMs: number | undefined;
   #measuredMs = 0;
-  /** When the client sent its last PING, and how long after the one before. */
-  #clientPingMs = -Infinity;
-  #clientPingGapMs = Infinity;
 
   constructor(runtime: Runtime, options: { readonly pingIntervalMs: number; readonly pingMax: number }) {
     this.#runtime = runtime;
@@ -70,19 +65,6 @@ export class ConnectionLiveness {
   /** The client published, subscribed or sent a PING. */
   active(nowMs: number): void {
     this.#lastActivityMs = nowMs;
-  }
-
-  /**
-   * The client has sent a PING. Returns its keep-alive interval if the last three came at a steady pace, and else infinity.
-   * The protocol doesn't tell that interval, and a flush is a PING too.
-   */
-  pinged(): number {
-    const nowMs = this.#runtime.monotonicMs();
-    const gapMs = nowMs - this.#clientPingMs;
-    const isSteady = gapMs >= MIN_KEEP_ALIVE_MS && Math.abs(gapMs - this.#clientPingGapMs) < gapMs * TIMER_TOLERANCE;
-    this.#clientPingMs = nowMs;
-    this.#clientPingGapMs = gapMs;
-    return isSteady ? gapMs : Infinity;
   }
 
   pong(nowMs: number): void {

@@ -367,10 +367,12 @@ const ALTERNATING = (publication('other') + publication('wide')).repeat(1500);
 
 test('a client whose broadcasts follow a burst waits for its readers, whereas other publishers continue', async () => {
   const node = startNode(256 * MIB);
-  const readers = await crowdBehindBurst(node);
-  const [neighbours, neighbour] = [await crowd(node, 5, 'near'), new Peer(node, '')];
   const publisher = new Peer(node, '');
   await nextTurn();
+  // A minute without a PING shows that the publisher can afford to wait.
+  await pass(node, 60_000);
+  const readers = await crowdBehindBurst(node);
+  const [neighbours, neighbour] = [await crowd(node, 5, 'near'), new Peer(node, '')];
   publisher.send(ALTERNATING);
   for (let step = 0; step < 100; step++) {
     if (step % 20 === 0) for (const reader of readers) reader.takeWrite();

@@ -15,12 +15,17 @@ interface Scene {
   readonly publisher: Peer;
 }
 
+/** Shows the server that the publisher has no short ping interval. */
+function stayQuiet({ node }: Scene): Promise<void> {
+  return pass(node, WRITE_DEADLINE_MS / 2);
+}
+
 /** Returns a reader of `feed` whose backlog takes this part of the share. `prepare` runs before it falls behind. */
-async function behind(part: number, prepare?: (scene: Scene) => Promise<void>): Promise<Scene> {
+async function behind(part: number, prepare = stayQuiet): Promise<Scene> {
   const node = startNode(256 * MIB, { writeDeadlineMs: WRITE_DEADLINE_MS });
   const [[reader], [publisher]] = [await crowd(node, 1, 'feed'), await crowd(node, 1, 'inbox')];
   const scene = { node, reader: reader!, publisher: publisher! };
-  await prepare?.(scene);
+  await prepare(scene);
   scene.reader.hold(true);
   fill(node, part);
   await pass(node, STALL_MS);
@@ -113,10 +118,10 @@ test('a client that has got a job does not wait, and one that gets it while it w
 });
 
 for (const { how, gapsMs, isWaiting } of [
+  { how: 'has just connected does not wait', gapsMs: [], isWaiting: false },
   { how: 'pings every second does not wait', gapsMs: [980, 1030], isWaiting: false },
-  { how: 'pings less often than the write deadline waits', gapsMs: [20_000, 20_000], isWaiting: true },
-  { how: 'flushes now and then waits', gapsMs: [700, 3000, 1000], isWaiting: true },
-  { how: 'flushes five times a second waits', gapsMs: [200, 200, 200], isWaiting: true },
+  { how: 'flushes so often that this may hide its pings does not wait', gapsMs: [6000, 200, 700], isWaiting: false },
+  { how: 'pings every six seconds waits, even right after a ping', gapsMs: [6000, 6000], isWaiting: true },
 ]) {
   test(`a client that ${how}`, async () => {
     const scene = await behind(0.8, pingsAfter(gapsMs));
@@ -124,6 +129,15 @@ for (const { how, gapsMs, isWaiting } of [
     await assertAllReleased(scene.node);
   });
 }
+
+test('a client whose library sends no pings while it is busy does not wait', async () => {
+  const scene = await behind(0.8, (early) => {
+    early.publisher.send('CONNECT {"verbose":false,"name":"A","lang":"rust"}\r\n');
+    return nextTurn().then(() => stayQuiet(early));
+  });
+  assert.equal(await waits(scene), false);
+  await assertAllReleased(scene.node);
+});
 
 /** Keeps the share used up for `ms`, while the reader steadily takes a write in `writeMs`. Returns when it was closed. */
 async function trickle(scene: Scene, { ms, writeMs }: { ms: number; writeMs: number }): Promise<number | undefined> {
@@ -148,8 +162,8 @@ test('a reader that stays behind is closed after the write deadline if its write
 
 test('a faster reader that stays behind remains connected, but no client waits for it beyond the write deadline', async () => {
   const scene = await behind(1);
-  assert.equal(await trickle(scene, { ms: WRITE_DEADLINE_MS + 2000, writeMs: 1000 }), undefined);
   const [publisher] = await crowd(scene.node, 1, 'inbox');
+  assert.equal(await trickle(scene, { ms: WRITE_DEADLINE_MS + 2000, writeMs: 1000 }), undefined);
   assert.equal(await waits({ ...scene, publisher: publisher! }), false);
 
   // Once it has caught up, it may pause again.
@@ -163,7 +177,8 @@ test('a faster reader that stays behind remains connected, but no client waits f
 });
 
 test('while the share is used up, a reader with slow writes gets no time at the expense of a worker', async () => {
-  const scene = await behind(1, deliverJob);
+  const scene = await behind(1);
+  await deliverJob(scene);
   const closedMs = await trickle(scene, { ms: WRITE_DEADLINE_MS, writeMs: 2500 });
   assert.ok(closedMs! <= SHORT_WRITE_DEADLINE_MS + 2 * STEP_MS, `closed after ${closedMs} ms`);
   await assertAllReleased(scene.node);

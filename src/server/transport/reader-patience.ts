@@ -5,7 +5,8 @@
  * stalled briefly, and if the share is then used up, the reader is closed as soon as one write to it is slow.
  *
  * A paused connection's acks and PINGs wait too, so a worker's finished jobs would count as failed, and a client with a
- * short keep-alive would reconnect. Such a client never waits, and a reader gets no time at its expense.
+ * short keep-alive would reconnect and lose its unsent messages. So a client waits in *full* only if that is known to be
+ * safe for it. Any other client's wait is *brief*: only while the share is used up, and within the short write deadline.
  */
 import { waitUntil } from '../../base/concurrency/wait-until.ts';
 import { BACKLOG_BYTES } from '../../base/memory/memory-budget.ts';
@@ -25,6 +26,8 @@ interface Context {
   readonly memory: ClientMemory;
 }
 
+type Wait = 'full' | 'brief';
+
 export class ReaderPatience {
   readonly #writer: ProtocolWriter;
   readonly #reader: Reader;
@@ -32,7 +35,7 @@ export class ReaderPatience {
   /** When the reader was first seen behind in a shortage, since its output was last empty. */
   #sinceMs = -Infinity;
   /** Defined while clients wait for this reader. */
-  #relief: Promise<unknown> | undefined;
+  readonly #reliefs: Record<Wait, Promise<unknown> | undefined> = { full: undefined, brief: undefined };
 
   constructor(writer: ProtocolWriter, reader: Reader, context: Context) {
     this.#writer = writer;
@@ -50,10 +53,11 @@ export class ReaderPatience {
     const { output, unparsed } = memory.budget.shares;
     const nowMs = runtime.monotonicMs();
     if (nowMs - this.#sinceMs > this.#writer.busyMs) this.#sinceMs = nowMs;
-    if (!this.#hasTimeLeft || client?.isTimeCritical === true)
-      return !output.isUsedUp || this.#writer.writingMs(nowMs) < SHORT_WRITE_DEADLINE_MS;
+    const isBrief = client !== undefined && client.safePauseMs <= this.#reader.limits.writeDeadlineMs;
+    const wait = isBrief ? 'brief' : 'full';
+    if (!this.#hasTimeLeft(wait)) return !output.isUsedUp || !this.#isWriteSlow;
     // Paused clients hold input, and would be closed if that overdrew its share.
-    if (!unparsed.isLow) client?.waitFor((this.#relief ??= this.#awaitRelief()));
+    if (!unparsed.isLow) client?.waitFor((this.#reliefs[wait] ??= this.#awaitRelief(wait)));
     return true;
   }
 
@@ -63,17 +67,24 @@ export class ReaderPatience {
     return isShort && pendingBytes > BACKLOG_BYTES && busyMs >= STALL_MS && !this.#reader.closed;
   }
 
-  get #hasTimeLeft(): boolean {
-    return this.#context.runtime.monotonicMs() - this.#sinceMs < this.#reader.limits.writeDeadlineMs;
+  get #isWriteSlow(): boolean {
+    return this.#writer.writingMs(this.#context.runtime.monotonicMs()) >= SHORT_WRITE_DEADLINE_MS;
   }
 
-  async #awaitRelief(): Promise<void> {
+  #hasTimeLeft(wait: Wait): boolean {
+    const { runtime, memory } = this.#context;
+    const behindMs = runtime.monotonicMs() - this.#sinceMs;
+    if (wait === 'full') return behindMs < this.#reader.limits.writeDeadlineMs;
+    return memory.budget.shares.output.isUsedUp && behindMs < SHORT_WRITE_DEADLINE_MS && !this.#isWriteSlow;
+  }
+
+  async #awaitRelief(wait: Wait): Promise<void> {
     const { runtime, memory } = this.#context;
     const isRelieved = (): boolean => {
       memory.inputHeldBack();
-      return !this.#isBehind || !this.#hasTimeLeft;
+      return !this.#isBehind || !this.#hasTimeLeft(wait);
     };
     await waitUntil(runtime, isRelieved, { pollMs: STALL_MS });
-    this.#relief = undefined;
+    this.#reliefs[wait] = undefined;
   }
 }

@@ -44,10 +44,10 @@ class Reader {
   }
 }
 
-/** Returns a reader that continues, and one that has stopped reading. */
+/** Returns a reader that continues, and one that has stopped reading. Older clients have then shown that they can wait. */
 async function twoReaders(stage: Stage): Promise<{ healthy: Reader; paused: Reader }> {
   const [healthy, paused] = [new Reader(stage), new Reader(stage)];
-  await stage.world.sleep(QUIET_MS);
+  await stage.world.sleep(WRITE_DEADLINE_MS / 2 + QUIET_MS);
   paused.client.stopReading();
   return { healthy, paused };
 }
@@ -123,6 +123,15 @@ scenario('a dead reader holds up its own publisher until the write deadline, and
   await finishJobs(stage, worker, () => undefined);
   assert.ok(healthy.count < MESSAGES, 'the publisher still waits');
   await expectAll(stage, WRITE_DEADLINE_MS - ACK_WAIT_MS, healthy);
+});
+
+scenario('a dead reader does not make a new client with a short ping interval reconnect', SINGLE, async (stage) => {
+  const { healthy } = await twoReaders(stage);
+  const publisher = patientClient(stage, 'publisher', { pingMs: 1000 });
+  await stage.world.sleep(QUIET_MS);
+  flood(publisher);
+  await expectAll(stage, WRITE_DEADLINE_MS / 2, healthy);
+  assert.equal(publisher.connections, 1);
 });
 
 for (const { keepalive, isWaiting } of [
