@@ -54,7 +54,7 @@ export class ReaderPatience {
     const nowMs = runtime.monotonicMs();
     if (nowMs - this.#sinceMs > this.#writer.busyMs) this.#sinceMs = nowMs;
     const isBrief = client !== undefined && client.safePauseMs <= this.#reader.limits.writeDeadlineMs;
-    const wait = isBrief ? 'brief' : 'full';
+    const wait = isBrief || !memory.mayClientsWait ? 'brief' : 'full';
     if (!this.#hasTimeLeft(wait)) return !output.isUsedUp || !this.#isWriteSlow;
     // Paused clients hold input, and would be closed if that overdrew its share.
     if (!unparsed.isLow) client?.waitFor((this.#reliefs[wait] ??= this.#awaitRelief(wait)));
@@ -74,7 +74,7 @@ export class ReaderPatience {
   #hasTimeLeft(wait: Wait): boolean {
     const { runtime, memory } = this.#context;
     const behindMs = runtime.monotonicMs() - this.#sinceMs;
-    if (wait === 'full') return behindMs < this.#reader.limits.writeDeadlineMs;
+    if (wait === 'full') return memory.mayClientsWait && behindMs < this.#reader.limits.writeDeadlineMs;
     return memory.budget.shares.output.isUsedUp && behindMs < SHORT_WRITE_DEADLINE_MS && !this.#isWriteSlow;
   }
 

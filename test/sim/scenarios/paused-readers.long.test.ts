@@ -180,3 +180,19 @@ for (const { nodes, stopsAfterMs, how } of [
     },
   );
 }
+
+scenario(
+  "a stopping server reads a waiting publisher's input, even if its dead reader has a long write deadline",
+  { ...SINGLE, settings: 'write_deadline: 30s' },
+  async (stage) => {
+    const { world } = stage;
+    const publisher = patientClient(stage, 'publisher');
+    await world.sleep(WRITE_DEADLINE_MS);
+    const { healthy } = await twoReaders(stage);
+    flood(publisher);
+    await world.sleep(5000);
+    assert.ok(healthy.count < MESSAGES, 'the publisher waits');
+    world.node('n1').beginStop('stop');
+    await expectAll(stage, 16_000, healthy);
+  },
+);
