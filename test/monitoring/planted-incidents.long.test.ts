@@ -204,8 +204,10 @@ scenario(
       const codeOf = async (options: string) => (await shop.run(`server check ${options}`, user)).code;
       assert.deepEqual([await codeOf('--stream LEAKED'), await codeOf('--stream LEAKED --strict')], [0, 1], user);
       assert.equal(await codeOf('--stream DROPPED'), 1, user);
+      assert.equal(await codeOf('--stream ABSENT'), 1, user);
     }
-    assert.equal((await shop.run('server check --max-pending 1', 'operator')).code, 2);
+    for (const bound of ['--max-pending', '--max-lag'])
+      assert.equal((await shop.run(`server check ${bound} 1`, 'operator')).code, 2, bound);
     shop.close();
   },
 );

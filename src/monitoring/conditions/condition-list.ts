@@ -53,17 +53,19 @@ export class ConditionList {
 }
 
 /** Builds the document `/conditionz`, for all streams or for those named `only`. It yields to other work in between. */
-export async function conditionz(sources: MonitoringSources, only = ''): Promise<ReturnType<ConditionList['end']>> {
+export async function conditionz(sources: MonitoringSources, only = '') {
   const list = new ConditionList(sources);
+  let streams = 0;
   const slice = new SliceClock(sources.runtime);
   for (const stream of sources.streams()) {
     if (slice.isOver()) await slice.next();
     if (only !== '' && only !== stream.name) continue;
+    streams++;
     list.addStream(stream);
     for (const load of stream.replica?.consumers() ?? []) {
       if (slice.isOver()) await slice.next();
       list.addConsumer(stream, load);
     }
   }
-  return list.end();
+  return { streams, ...list.end() };
 }

@@ -26,6 +26,7 @@ type AccountInfo = JetStreamAccountStats & { readonly apply_level?: ApplyLevel }
 const HOLDS = { older: 'runs an older version', setting: 'has hold_apply_level', down: 'is down' };
 
 const LISTS_AT_ONCE = 16;
+const USUAL_MAX_LAG = 1000;
 
 const CHECK_COLUMNS: readonly Column<Check>[] = [
   { title: 'Check', cell: ({ what }) => what },
@@ -35,7 +36,7 @@ const CHECK_COLUMNS: readonly Column<Check>[] = [
 
 const LIMITS = {
   stream: nonEmpty(text('Check only this stream', { placeholder: 'STREAM' })),
-  maxLag: withDefault(integer('Largest allowed lag of a replica, mirror or source, in messages'), 1000),
+  maxLag: withDefault(integer('Largest allowed lag of a replica, mirror or source, in messages'), USUAL_MAX_LAG),
   maxPending: integer('Most unprocessed messages of a consumer'),
   maxAckPending: integer('Most outstanding acks of a consumer'),
   strict: flag('Fail for every condition that gets a warning'),
@@ -46,7 +47,7 @@ type Limits = Input<typeof LIMITS>;
 export const CHECK = command({
   summary: 'Show what is in trouble, and what to do about it',
   details:
-    'A user of the system account sees all nodes and accounts, and others see their own streams and consumers. The exit code is 1 if a server or stream does not answer, a stream has no leader, a replica or origin is offline or too far behind, or a consumer has lost unfinished messages in the last 15 minutes. All other conditions get a warning. An unfinished upgrade, earlier losses and a stream with one replica get one too, but never fail.',
+    'A user of the system account sees all nodes and accounts, and others see their own streams and consumers. The exit code is 1 if a server or stream does not answer, a stream has no leader, a replica or origin is offline, or a consumer has lost unfinished messages in the last 15 minutes. For a user of an account, a lag or backlog above the options fails too. All other conditions get a warning. An unfinished upgrade, earlier losses and a stream with one replica get one too, but never fail.',
   parameters: LIMITS,
   examples: [
     'server check',
@@ -97,8 +98,8 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
   const answer = `answers in ${formatDuration(performance.now() - begin)}`;
   const api = (await context.api()).withConditions();
   if (api.isOurs && (connection.info as { readonly acc_is_sys?: boolean }).acc_is_sys === true) {
-    if (hasBounds(limits))
-      throw new UsageError('--max-pending and --max-ack-pending need a user of the account to check');
+    if (hasBounds(limits) || limits.maxLag !== USUAL_MAX_LAG)
+      throw new UsageError('--max-lag, --max-pending and --max-ack-pending need a user of the account to check');
     return clusterChecks(context, limits.stream);
   }
   const checks: Check[] = [{ what: `server ${connection.info!.server_name}`, ok: true, detail: answer }];

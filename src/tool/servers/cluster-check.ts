@@ -15,14 +15,23 @@ export interface Check {
   readonly conditions?: readonly Condition[] | undefined;
 }
 
+/** A server's `/conditionz`. */
+interface Document {
+  readonly streams: number;
+  readonly conditions: readonly LocatedCondition[];
+  readonly omitted: number;
+}
+
 /** `only`: the name of the streams to check. The checks are `ok` until their conditions are judged. */
 export async function clusterChecks(context: Context, only: string | undefined): Promise<Check[]> {
   const all = await serverStatistics(context);
   const answers = await Promise.all(all.map(({ server }) => askServer(context, server, only)));
-  const ofAccounts = answers.flatMap(({ located }) => located.filter(({ account }) => account !== undefined));
+  const documents = answers.flatMap(({ document }) => document ?? []);
+  const ofAccounts = documents.flatMap(({ conditions }) => conditions.filter(({ account }) => account !== undefined));
   return [
     ...answers.map(({ check }) => check),
     ...silentAmong(all, all).map(silentServer),
+    ...unchecked(documents, only),
     ...Array.from(Map.groupBy(ofAccounts, subjectOf), ([what, conditions]) => ({
       what,
       ok: true,
@@ -32,17 +41,31 @@ export async function clusterChecks(context: Context, only: string | undefined):
   ];
 }
 
-async function askServer(context: Context, server: AnsweringServer, stream: string | undefined) {
-  type Document = { readonly conditions: readonly LocatedCondition[]; readonly omitted: number };
+/** An empty list of conditions must not pass for health if no server has looked at the streams. */
+function unchecked(documents: readonly Document[], only: string | undefined): Check[] {
+  if (documents.length === 0)
+    return [
+      { what: 'streams', ok: false, detail: 'no server reports conditions, so check as a user of their account' },
+    ];
+  const isMissing = only !== undefined && documents.every(({ streams }) => streams === 0);
+  return isMissing ? [{ what: `stream ${only}`, ok: false, detail: 'not found in any account' }] : [];
+}
+
+async function askServer(
+  context: Context,
+  server: AnsweringServer,
+  stream: string | undefined,
+): Promise<{ readonly check: Check; readonly document?: Document }> {
   const what = `server ${server.name}`;
   try {
-    const { conditions: located, omitted } = await documentOf<Document>(context, server, 'CONDITIONZ', { stream });
+    const document = await documentOf<Document>(context, server, 'CONDITIONZ', { stream });
+    const { omitted } = document;
     const detail = omitted === 0 ? 'answers' : `answers; ${formatCount(omitted)} more conditions of the same kinds`;
-    const conditions = located.filter(({ account }) => account === undefined);
-    return { check: { what, ok: true, detail, conditions }, located };
+    const conditions = document.conditions.filter(({ account }) => account === undefined);
+    return { check: { what, ok: true, detail, conditions }, document };
   } catch (error) {
     const older = { what, ok: true, detail: 'answers', warning: 'not checked, because it runs an older version' };
-    return { check: isNoResponders(error) ? older : { what, ok: false, detail: describe(error) }, located: [] };
+    return { check: isNoResponders(error) ? older : { what, ok: false, detail: describe(error) } };
   }
 }
 
