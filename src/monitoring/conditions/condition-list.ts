@@ -67,5 +67,5 @@ export async function conditionz(sources: MonitoringSources, only = '') {
       list.addConsumer(stream, load);
     }
   }
-  return { streams, ...list.end() };
+  return { apply_level: sources.applyLevel(), streams, ...list.end() };
 }

@@ -12,18 +12,10 @@ import type { Column, Output } from '../output/index.ts';
 import { flag, integer, nonEmpty, text, withDefault, type Input } from '../parameters/index.ts';
 import { streamInfo } from '../streams/configure.ts';
 import { formatBytes, formatCount, formatCountOf, formatDuration } from '../units.ts';
-import { type Check, clusterChecks } from './cluster-check.ts';
-
-interface ApplyLevel {
-  readonly level: number;
-  readonly newest: number;
-  readonly holders: readonly { readonly node: string; readonly reason: keyof typeof HOLDS }[];
-}
+import { type ApplyLevel, type Check, checkLevel, clusterChecks } from './cluster-check.ts';
 
 /** Only Millrace reports the level. */
 type AccountInfo = JetStreamAccountStats & { readonly apply_level?: ApplyLevel };
-
-const HOLDS = { older: 'runs an older version', setting: 'has hold_apply_level', down: 'is down' };
 
 const LISTS_AT_ONCE = 16;
 const USUAL_MAX_LAG = 1000;
@@ -125,12 +117,6 @@ async function runChecks(context: Context, limits: Limits): Promise<readonly Che
 
 function hasBounds({ maxPending, maxAckPending }: Limits): boolean {
   return (maxPending ?? maxAckPending) !== undefined;
-}
-
-function checkLevel({ level, newest, holders }: ApplyLevel): Check {
-  const causes = holders.map(({ node, reason }) => `${node} ${HOLDS[reason]}`);
-  const warning = `held below ${newest}, because ${causes.join(', ')}`;
-  return { what: 'apply level', ok: true, detail: `${level}`, ...(causes.length > 0 && { warning }) };
 }
 
 function unanswered(what: string): Check {

@@ -15,8 +15,17 @@ export interface Check {
   readonly conditions?: readonly Condition[] | undefined;
 }
 
+export interface ApplyLevel {
+  readonly level: number;
+  readonly newest: number;
+  readonly holders: readonly { readonly node: string; readonly reason: keyof typeof HOLDS }[];
+}
+
+const HOLDS = { older: 'runs an older version', setting: 'has hold_apply_level', down: 'is down' };
+
 /** A server's `/conditionz`. */
 interface Document {
+  readonly apply_level?: ApplyLevel;
   readonly streams: number;
   readonly conditions: readonly LocatedCondition[];
   readonly omitted: number;
@@ -28,9 +37,12 @@ export async function clusterChecks(context: Context, only: string | undefined):
   const answers = await Promise.all(all.map(({ server }) => askServer(context, server, only)));
   const documents = answers.flatMap(({ document }) => document ?? []);
   const ofAccounts = documents.flatMap(({ conditions }) => conditions.filter(({ account }) => account !== undefined));
+  // A node that is catching up may not know yet that the level has risen.
+  const [level] = documents.flatMap(({ apply_level: each }) => each ?? []).sort((a, b) => b.level - a.level);
   return [
     ...answers.map(({ check }) => check),
     ...silentAmong(all, all).map(silentServer),
+    ...(level === undefined ? [] : [checkLevel(level)]),
     ...unchecked(documents, only),
     ...Array.from(Map.groupBy(ofAccounts, subjectOf), ([what, conditions]) => ({
       what,
@@ -39,6 +51,12 @@ export async function clusterChecks(context: Context, only: string | undefined):
       conditions,
     })),
   ];
+}
+
+export function checkLevel({ level, newest, holders }: ApplyLevel): Check {
+  const causes = holders.map(({ node, reason }) => `${node} ${HOLDS[reason]}`);
+  const warning = `held below ${newest}, because ${causes.join(', ')}`;
+  return { what: 'apply level', ok: true, detail: `${level}`, ...(causes.length > 0 && { warning }) };
 }
 
 /** An empty list of conditions must not pass for health if no server has looked at the streams. */

@@ -6,6 +6,7 @@ import type { RunningNode } from '../../../src/node/assembly/planned-stop.ts';
 import { APPLY_LEVEL, OLDEST_PEER_LEVEL } from '../../../src/stream/apply-level.ts';
 import { entryLevel } from '../../../src/stream/entries/entry-format.ts';
 import { api } from '../clients/jetstream.ts';
+import { runCommand, urlOf } from '../commands/simulated-tool.ts';
 import { COMMAND, Day, LONG_MS } from '../disasters/day.ts';
 import { privateOf } from '../probed.ts';
 import { chooseReleases, withHold, withoutHold } from '../rare/trial-period.ts';
@@ -98,6 +99,9 @@ upgrade('the level rises with the last node, and not while that is down', ALL_OL
   await day.create('S', 1);
   for (const node of [first, second]) played.switch(node, 'new');
   await expectLevel(stage, first, OLD, 'n3 older');
+  await day.healthy();
+  const { stdout } = await runCommand(stage.world, `server check --server ${urlOf(stage.world, 'operator', first)}`);
+  assert.match(stdout, /apply level +warning +\d+; held below \d+, because .*n3 runs an older version/);
   day.cutPower();
   day.start([first, second]);
   await expectLevel(stage, first, OLD, 'n3 down');
