@@ -28,7 +28,7 @@ type Fate = 'done' | 'failed' | 'unwanted';
 
 /** One result, or all results of an atomic batch. */
 interface Sent {
-  /** The reply subjects of the deliveries. */
+  /** The keys of the deliveries: see `keyOf`. */
   readonly jobs: string[];
   readonly acks: [AckKind, Release][];
   /** Defined for a batch until its commit is answered. */
@@ -75,8 +75,9 @@ export class SentResults {
     let sent = this.#batches.get(id);
     if (isResult) {
       sent ??= isLast ? { jobs: [], acks: [] } : this.#beginBatch(id);
-      sent.jobs.push(job);
-      this.#open.set(job, sent);
+      const key = keyOf(job);
+      sent.jobs.push(key);
+      this.#open.set(key, sent);
     }
     return sent && { ordinal: 0, sent, isInBatch: id !== '', isLast };
   }
@@ -104,13 +105,14 @@ export class SentResults {
 
   /** True if an ack with the subject `job` must go through `hold`. A term or a nak waits too, but is not dropped. */
   concerns(job: string, kind: AckKind): boolean {
-    if (claimsSuccess(kind)) return this.#open.has(job) || this.#failed.has(job);
-    return (kind === 'term' || kind === 'nak') && this.#open.has(job);
+    const key = keyOf(job);
+    if (claimsSuccess(kind)) return this.#open.has(key) || this.#failed.has(key);
+    return (kind === 'term' || kind === 'nak') && this.#open.has(key);
   }
 
   /** Calls `release` once the result of this delivery is answered, which may be at once. */
   hold(job: string, kind: AckKind, release: Release): void {
-    const sent = this.#open.get(job);
+    const sent = this.#open.get(keyOf(job));
     if (sent !== undefined && sent.acks.length < MAX_ACKS_PER_JOB * sent.jobs.length) sent.acks.push([kind, release]);
     else release(false);
   }
@@ -121,13 +123,21 @@ export class SentResults {
       this.#batches.delete(sent.batch.id);
       sent.batch = undefined;
     }
-    for (const job of sent.jobs) {
-      if (this.#open.get(job) === sent) this.#open.delete(job);
-      if (fate === 'failed') this.#failed.set(job, true);
-      else this.#failed.delete(job);
+    for (const key of sent.jobs) {
+      if (this.#open.get(key) === sent) this.#open.delete(key);
+      if (fate === 'failed') this.#failed.set(key, true);
+      else this.#failed.delete(key);
     }
     for (const [kind, release] of sent.acks.splice(0)) release(fate === 'done' || !claimsSuccess(kind));
   }
+}
+
+/**
+ * Identifies a delivery by its reply subject without the last token and the digit before it. That digit may be a hop
+ * tag (consumer/acks/hop-tag.ts), which a leaf link takes from the ack's subject, but not from the result's header.
+ */
+function keyOf(reply: string): string {
+  return reply.slice(0, reply.lastIndexOf('.') - 1);
 }
 
 function claimsSuccess(kind: AckKind): boolean {

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import type { Client } from '../clients/client.ts';
 import { ackConfirmed, addConsumer, api, type Delivery, fetch, NS_PER_MS } from '../clients/jetstream.ts';
-import { storedPayloads } from '../clients/jetstream.ts';
+import { deliveryOf, storedPayloads } from '../clients/jetstream.ts';
 import { naming, type QueueOptions, ResultQueue } from '../clients/results.ts';
 import { createStream, leaderOf, restart, scenario } from '../scenario.ts';
+import { apiOf, HUB as SITES, startEdge } from '../sites.ts';
 import type { Stage } from '../stage.ts';
 
 const [BAD_REQUEST, FINISHED, NOT_FINISHED, FULL] = [10_003, 10_071, 10_164, 10_077];
@@ -198,8 +199,10 @@ scenario(
   },
 );
 
+type Pull = (worker: Client) => Promise<Delivery[]>;
+
 /** Acks each job in the same turn as its result. Every third result is refused, so its job must stay. */
-async function ackEarly(stage: Stage, connect: () => Client): Promise<void> {
+async function ackEarly(stage: Stage, connect: () => Client, pull?: Pull): Promise<void> {
   const options = { jobs: keys(30), stream: { max_msg_size: 500 } };
   const queue = await ResultQueue.create(stage, 'Q', options);
   const leader = await leaderOf(stage, 'Q');
@@ -207,7 +210,7 @@ async function ackEarly(stage: Stage, connect: () => Client): Promise<void> {
   await stage.eventually('the worker reaches the stream', async () => {
     return (await queue.finish({ reply: 'x' }, '', {}, worker)) === BAD_REQUEST;
   });
-  const answers = (await queue.pull(30)).map(async (job, at) => {
+  const answers = (await (pull?.(worker) ?? queue.pull(30))).map(async (job, at) => {
     const [payload, size] = at % 3 === 0 ? [TOO_LARGE, { 'Nats-Expected-Stream': 'OTHER' }] : ['r', {}];
     const sending = at % 2 === 0 ? queue.finish(job, payload, {}, worker) : queue.batch([naming(job), size], worker);
     const confirming = ackConfirmed(worker, job);
@@ -235,6 +238,26 @@ scenario('an ack from a leaf node ends no job before its result is stored', HUB,
     leaf.start();
     return stage.client('worker', { node: leaf, stays: true });
   }),
+);
+
+scenario(
+  'an ack from a leaf node with a stream of the same name waits for its result too',
+  { ...SITES, ...ONE },
+  async (stage) => {
+    const worker = stage.client('worker', { node: startEdge(stage.world, 'west'), stays: true });
+    await createStream(stage, 'Q', { subjects: ['local'] }, worker);
+    const [inbox, jobs] = [worker.newInbox(), [] as Delivery[]];
+    worker.subscribe(inbox, (message) => jobs.push(deliveryOf(message)));
+    await ackEarly(
+      stage,
+      () => worker,
+      async () => {
+        worker.publish(`${apiOf('hub')}.CONSUMER.MSG.NEXT.Q.w`, '30', { reply: inbox });
+        await stage.eventually('the worker has all jobs', () => Promise.resolve(jobs.length === 30));
+        return jobs;
+      },
+    );
+  },
 );
 
 const IMPORTING = {
