@@ -70,6 +70,7 @@ class Bench {
       group: GROUP,
       runtime,
       router,
+      onResult: () => undefined,
       pool: new SubmissionPool(),
       quota: new SenderQuota(new MemoryBudget().shares.publishes),
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),

@@ -46,13 +46,16 @@ export interface WatchedPublish {
 
 export class SentResults {
   readonly #runtime: Runtime;
+  readonly #onResult: (job: string) => void;
   /** The latest unanswered result of each delivery. */
   readonly #open = new Map<string, Sent>();
   readonly #batches = new Map<string, Sent>();
   readonly #failed = new Cache<string, true>(MAX_FAILED);
 
-  constructor(runtime: Runtime) {
+  /** `onResult` gets the reply subject that each result names. */
+  constructor(runtime: Runtime, onResult: (job: string) => void) {
     this.#runtime = runtime;
+    this.#onResult = onResult;
   }
 
   get isEmpty(): boolean {
@@ -78,8 +81,14 @@ export class SentResults {
       const key = keyOf(job);
       sent.jobs.push(key);
       this.#open.set(key, sent);
+      this.#onResult(job);
     }
     return sent && { ordinal: 0, sent, isInBatch: id !== '', isLast };
+  }
+
+  /** The result of this delivery went to another stream, which is certain to refuse it. */
+  misdirected(job: string): void {
+    this.#failed.set(keyOf(job), true);
   }
 
   #beginBatch(id: string): Sent {

@@ -9,10 +9,11 @@ import type { Logger } from '../../base/logger.ts';
 import { waitAtMost, type Runtime } from '../../base/runtime.ts';
 import type { ClusterNode, StreamAssignment } from '../../cluster/index.ts';
 import type { GroupId } from '../../raft/index.ts';
-import type { StreamConfig } from '../../stream/index.ts';
+import { LEVEL_OF, type StreamConfig } from '../../stream/index.ts';
 import { assignedConfig } from '../../api/index.ts';
 import type { RefusalCounts } from '../../server/index.ts';
 import type { Router } from '../../router/index.ts';
+import { parseReplySubject } from '../consume/consumer-address.ts';
 import type { LeaderRoute } from '../leader-route.ts';
 import { SenderQuota } from '../sender-quota.ts';
 import { DroppedPublishes } from './dropped-publishes.ts';
@@ -137,6 +138,9 @@ export class StreamCaptures {
       port: this.#exchange.portFor(group),
       acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, report }),
       dropped: this.#dropped.reporterFor({ account, stream: name }),
+      onResult: (job) => {
+        this.#noteIfMisdirected(account, name, job);
+      },
       pool: this.#pool,
       quota: this.#quota,
       noAck: config.noAck,
@@ -145,6 +149,14 @@ export class StreamCaptures {
     const subjects = this.#subjectsOf(assignment);
     const withdraw = this.#addCapture(account, subjects, ingest);
     this.#captures.set(group, { ingest, subjects, withdraw });
+  }
+
+  /** A result has arrived for `stream`. If its job is in another one, that stream must ignore the ack. */
+  #noteIfMisdirected(account: string, stream: string, job: string): void {
+    const origin = parseReplySubject(job, account, this.#domain)?.stream;
+    // Below this level, streams ignore the header and store the result.
+    if (origin === undefined || origin === stream || this.#cluster.level < LEVEL_OF.resultsFinishJobs) return;
+    this.ingestOf(account, origin)?.withSentResults().misdirected(job);
   }
 
   /** Returns the function that withdraws the capture. */

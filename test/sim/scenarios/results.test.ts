@@ -286,6 +286,16 @@ scenario('after a refused result only a term, or another result, ends the delive
   assert.deepEqual([await duplicate, await queue.payloads()], ['duplicate', ['r']]);
 });
 
+scenario('an ack ends no job whose result went to another stream', ONE, async (stage) => {
+  const queue = await ResultQueue.create(stage, 'Q');
+  const other = await ResultQueue.create(stage, 'OTHER');
+  const job = await queue.next();
+  const answers = await Promise.all([other.finish(job), ackConfirmed(queue.client, job)]);
+  assert.deepEqual([...answers, await queue.numOpen()], [BAD_REQUEST, false, 1]);
+  assert.equal(await queue.finish(job), 'stored');
+  assert.ok(await ackConfirmed(queue.client, job));
+});
+
 scenario('an ack ends no job whose result is lost with its leader, or waits in an open batch', THREE, async (stage) => {
   const queue = await ResultQueue.create(stage, 'Q', { jobs: keys(2), consumer: { ack_wait: 600e9 } });
   const leader = await leaderOf(stage, 'Q');
