@@ -18,6 +18,10 @@ function frameOf(onlyTraces: boolean): Buffer {
   return builder.take();
 }
 
+test('a small frame that waits in a link keeps no memory of other buffers alive', () => {
+  assert.ok(frameOf(false).buffer.byteLength < 8 * 1024);
+});
+
 test('nodes of the first version deliver traced messages, and drop those that only ask their way', () => {
   const [traced, asking] = [frameOf(false), frameOf(true)];
   assert.deepEqual([traced[0], asking[0] === FIRST_VERSION], [FIRST_VERSION, false]);

@@ -24,7 +24,7 @@
  */
 import { ByteReader } from '../../base/bytes/byte-cursors.ts';
 import { copyBytes, varintBytes, writeVarint } from '../../base/bytes/byte-writing.ts';
-import { releaseFrame, takeFrame } from '../../base/bytes/spare-buffers.ts';
+import { isReusedLength, releaseFrame, takeFrame } from '../../base/bytes/spare-buffers.ts';
 import { type DeliveryStamp, emptyStamp } from '../../base/delivery/delivery-stamp.ts';
 import { emptyPosition, type SeriesPosition } from '../../base/delivery/series-position.ts';
 import { equalBytes, type Message, NO_BYTES } from '../../protocol/index.ts';
@@ -90,7 +90,7 @@ export class FrameBuilder {
   /** Begins a frame. `onlyTraces`: its messages must not be delivered. It grows beyond `expectedBytes` if it must. */
   begin(account: string, { onlyTraces = false, expectedBytes = INITIAL_FRAME_BYTES } = {}): void {
     const name = Buffer.from(account);
-    this.#frame = takeFrame(expectedBytes + name.length);
+    this.#frame = allocateFrame(expectedBytes + name.length);
     this.#frame[0] = onlyTraces ? TRACES_VERSION : VERSION;
     this.#used = copyBytes(this.#frame, writeVarint(this.#frame, 1, name.length), name, 0, name.length);
   }
@@ -160,11 +160,16 @@ export class FrameBuilder {
   #reserve(bytes: number): void {
     const needed = this.#used + bytes;
     if (needed <= this.#frame.length) return;
-    const larger = takeFrame(Math.max(needed, this.#frame.length * 2));
+    const larger = allocateFrame(Math.max(needed, this.#frame.length * 2));
     this.#frame.copy(larger, 0, 0, this.#used);
     releaseFrame(this.#frame);
     this.#frame = larger;
   }
+}
+
+/** A small frame gets memory of its own too: in a stalled link, a slice of Node's pool would keep all 64 KiB of it. */
+function allocateFrame(bytes: number): Buffer {
+  return isReusedLength(bytes) ? takeFrame(bytes) : Buffer.allocUnsafeSlow(bytes);
 }
 
 function writeStamp(frame: Buffer, start: number, { group, term, consumerId, consumerSeq }: DeliveryStamp): number {
