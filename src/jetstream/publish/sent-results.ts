@@ -10,7 +10,14 @@ import { JOB_FINISHED, TAKES_NO_RESULTS } from '../../base/api/api-errors.ts';
 import { Cache } from '../../base/collections/cache.ts';
 import type { Runtime, Timer } from '../../base/runtime.ts';
 import type { AckKind } from '../../consumer/index.ts';
-import { BATCH_COMMIT, BATCH_ID, EXPECTED_JOB, PublishHeaders, type SubmissionException } from '../../stream/index.ts';
+import {
+  BATCH_COMMIT,
+  BATCH_ID,
+  BATCH_SEQUENCE,
+  EXPECTED_JOB,
+  PublishHeaders,
+  type SubmissionException,
+} from '../../stream/index.ts';
 import type { Publication } from '../../router/index.ts';
 import { UNCOMMITTED_RESULTS_MS } from '../time-limits.ts';
 
@@ -74,6 +81,8 @@ export class SentResults {
     const isResult = job !== '' && job.length <= MAX_REPLY_BYTES;
     const id = isResult || this.#batches.size > 0 ? HEADERS.text(BATCH_ID) : '';
     const isLast = id === '' || HEADERS.has(BATCH_COMMIT);
+    // An earlier batch with this id keeps its own fate, whether it waits for its answer or was given up.
+    if (id !== '' && HEADERS.has(BATCH_SEQUENCE) && HEADERS.sequence(BATCH_SEQUENCE) === 1) this.#batches.delete(id);
     HEADERS.clear();
     let sent = this.#batches.get(id);
     if (isResult) {
@@ -129,7 +138,7 @@ export class SentResults {
   #end(sent: Sent, fate: Fate): void {
     if (sent.batch !== undefined) {
       sent.batch.timeout.cancel();
-      this.#batches.delete(sent.batch.id);
+      if (this.#batches.get(sent.batch.id) === sent) this.#batches.delete(sent.batch.id);
       sent.batch = undefined;
     }
     for (const key of sent.jobs) {

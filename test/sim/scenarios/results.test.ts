@@ -296,6 +296,18 @@ scenario('an ack ends no job whose result went to another stream', ONE, async (s
   assert.ok(await ackConfirmed(queue.client, job));
 });
 
+scenario('an ack waits for its own batch, although an earlier one has the same id', ONE, async (stage) => {
+  const queue = await ResultQueue.create(stage, 'Q', { jobs: keys(2) });
+  const part = (seq: number) => ({ 'Nats-Batch-Id': 'same', 'Nats-Batch-Sequence': seq });
+  const confirmed = (await queue.pull(2)).map((job, at) => {
+    const last = { ...part(2), 'Nats-Batch-Commit': 1, 'Nats-Expected-Stream': at === 0 ? 'Q' : 'OTHER' };
+    queue.client.publish('Q.out.a', 'r', { headers: { ...part(1), ...naming(job) } });
+    queue.client.publish('Q.out.a', 'r', { headers: last });
+    return ackConfirmed(queue.client, job);
+  });
+  assert.deepEqual([await Promise.all(confirmed), await queue.numOpen()], [[true, false], 1]);
+});
+
 scenario('an ack ends no job whose result is lost with its leader, or waits in an open batch', THREE, async (stage) => {
   const queue = await ResultQueue.create(stage, 'Q', { jobs: keys(2), consumer: { ack_wait: 600e9 } });
   const leader = await leaderOf(stage, 'Q');
