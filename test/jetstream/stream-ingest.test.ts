@@ -13,6 +13,7 @@ import { LEADER_WAIT_MS } from '../../src/base/time-limits.ts';
 import { SubmissionPool } from '../../src/jetstream/publish/open-submission.ts';
 import { PublishAckWriter } from '../../src/jetstream/publish/publish-ack.ts';
 import type { SubmissionPort } from '../../src/jetstream/publish/pending-submission.ts';
+import { newFailedResults } from '../../src/jetstream/publish/sent-results.ts';
 import { StreamIngest } from '../../src/jetstream/publish/stream-ingest.ts';
 import type { Publisher, Router } from '../../src/router/types.ts';
 import type { SubmissionOutcome } from '../../src/stream/index.ts';
@@ -70,7 +71,7 @@ class Bench {
       group: GROUP,
       runtime,
       router,
-      onResult: () => undefined,
+      results: { runtime, group: GROUP, failedResults: newFailedResults(), onResult: () => undefined },
       pool: new SubmissionPool(),
       quota: new SenderQuota(new MemoryBudget().shares.publishes),
       route: new LeaderRoute(cluster as unknown as ClusterNode, runtime),

@@ -18,14 +18,15 @@ import {
   PublishHeaders,
   type SubmissionException,
 } from '../../stream/index.ts';
+import type { GroupId } from '../../raft/index.ts';
 import type { Publication } from '../../router/index.ts';
 import { UNCOMMITTED_RESULTS_MS } from '../time-limits.ts';
 
 /** A shorter header block can neither name a job nor belong to a batch. */
 const MIN_HEADERS_BYTES = 52;
 const MAX_REPLY_BYTES = 1024;
-/** An early ack follows its result closely, so only the latest failures matter. */
-const MAX_FAILED = 4096;
+/** An early ack follows its result closely, so only the latest failures on a node matter. */
+const MAX_FAILED = 16_384;
 const MAX_ACKS_PER_JOB = 4;
 const HEADERS = new PublishHeaders();
 
@@ -35,7 +36,7 @@ type Fate = 'done' | 'failed' | 'unwanted';
 
 /** One result, or all results of an atomic batch. */
 interface Sent {
-  /** The keys of the deliveries: see `keyOf`. */
+  /** The keys of the deliveries: see `#keyOf`. */
   readonly jobs: string[];
   readonly acks: [AckKind, Release][];
   /** Defined for a batch until its commit is answered. */
@@ -51,22 +52,38 @@ export interface WatchedPublish {
   readonly isLast: boolean;
 }
 
+/** The deliveries whose results have failed, in all streams of a node. */
+export function newFailedResults(): Cache<string, true> {
+  return new Cache(MAX_FAILED);
+}
+
+export interface SentResultsOptions {
+  readonly runtime: Runtime;
+  readonly group: GroupId;
+  readonly failedResults: Cache<string, true>;
+  /** Gets the reply subject that each result names. */
+  readonly onResult: (job: string) => void;
+}
+
 export class SentResults {
   readonly #runtime: Runtime;
   readonly #onResult: (job: string) => void;
   /** The latest unanswered result of each delivery. */
   readonly #open = new Map<string, Sent>();
   readonly #batches = new Map<string, Sent>();
-  readonly #failed = new Cache<string, true>(MAX_FAILED);
+  readonly #group: GroupId;
+  readonly #failed: Cache<string, true>;
+  #hasFailed = false;
 
-  /** `onResult` gets the reply subject that each result names. */
-  constructor(runtime: Runtime, onResult: (job: string) => void) {
+  constructor({ runtime, group, failedResults, onResult }: SentResultsOptions) {
     this.#runtime = runtime;
+    this.#group = group;
+    this.#failed = failedResults;
     this.#onResult = onResult;
   }
 
   get isEmpty(): boolean {
-    return this.#open.size + this.#failed.size === 0;
+    return this.#open.size === 0 && !this.#hasFailed;
   }
 
   /** False if the publish needs no `watch`. */
@@ -87,7 +104,7 @@ export class SentResults {
     let sent = this.#batches.get(id);
     if (isResult) {
       sent ??= isLast ? { jobs: [], acks: [] } : this.#beginBatch(id);
-      const key = keyOf(job);
+      const key = this.#keyOf(job);
       sent.jobs.push(key);
       this.#open.set(key, sent);
       this.#onResult(job);
@@ -97,7 +114,7 @@ export class SentResults {
 
   /** The result of this delivery went to another stream, which is certain to refuse it. */
   misdirected(job: string): void {
-    this.#failed.set(keyOf(job), true);
+    this.#noteFailure(this.#keyOf(job));
   }
 
   #beginBatch(id: string): Sent {
@@ -123,14 +140,14 @@ export class SentResults {
 
   /** True if an ack with the subject `job` must go through `hold`. A term or a nak waits too, but is not dropped. */
   concerns(job: string, kind: AckKind): boolean {
-    const key = keyOf(job);
+    const key = this.#keyOf(job);
     if (claimsSuccess(kind)) return this.#open.has(key) || this.#failed.has(key);
     return (kind === 'term' || kind === 'nak') && this.#open.has(key);
   }
 
   /** Calls `release` once the result of this delivery is answered, which may be at once. */
   hold(job: string, kind: AckKind, release: Release): void {
-    const sent = this.#open.get(keyOf(job));
+    const sent = this.#open.get(this.#keyOf(job));
     if (sent !== undefined && sent.acks.length < MAX_ACKS_PER_JOB * sent.jobs.length) sent.acks.push([kind, release]);
     else release(false);
   }
@@ -143,19 +160,24 @@ export class SentResults {
     }
     for (const key of sent.jobs) {
       if (this.#open.get(key) === sent) this.#open.delete(key);
-      if (fate === 'failed') this.#failed.set(key, true);
+      if (fate === 'failed') this.#noteFailure(key);
       else this.#failed.delete(key);
     }
     for (const [kind, release] of sent.acks.splice(0)) release(fate === 'done' || !claimsSuccess(kind));
   }
-}
 
-/**
- * Identifies a delivery by its reply subject without the last token and the digit before it. That digit may be a hop
- * tag (consumer/acks/hop-tag.ts), which a leaf link takes from the ack's subject, but not from the result's header.
- */
-function keyOf(reply: string): string {
-  return reply.slice(0, reply.lastIndexOf('.') - 1);
+  #noteFailure(key: string): void {
+    this.#failed.set(key, true);
+    this.#hasFailed = true;
+  }
+
+  /**
+   * Identifies a delivery by its reply subject without the last token and the digit before it. That digit may be a hop
+   * tag (consumer/acks/hop-tag.ts), which a leaf link takes from the ack's subject, but not from the result's header.
+   */
+  #keyOf(reply: string): string {
+    return `${this.#group} ${reply.slice(0, reply.lastIndexOf('.') - 1)}`;
+  }
 }
 
 function claimsSuccess(kind: AckKind): boolean {

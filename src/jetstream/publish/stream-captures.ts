@@ -19,7 +19,7 @@ import { SenderQuota } from '../sender-quota.ts';
 import { DroppedPublishes } from './dropped-publishes.ts';
 import { SubmissionPool } from './open-submission.ts';
 import { PublishAckWriter } from './publish-ack.ts';
-import type { SentResults } from './sent-results.ts';
+import { newFailedResults, type SentResults } from './sent-results.ts';
 import { StreamIngest } from './stream-ingest.ts';
 import type { SubmissionExchange } from './submission-exchange.ts';
 
@@ -39,6 +39,7 @@ export class StreamCaptures {
   readonly #dropped: DroppedPublishes;
   readonly #hasJetStream: (account: string) => boolean;
   readonly #captures = new Map<GroupId, Capture>();
+  readonly #failedResults = newFailedResults();
   readonly #pool: SubmissionPool;
   readonly #quota: SenderQuota;
   readonly #kept: Charges;
@@ -138,8 +139,13 @@ export class StreamCaptures {
       port: this.#exchange.portFor(group),
       acks: new PublishAckWriter(this.#router, { account, stream: name, domain: this.#domain, report }),
       dropped: this.#dropped.reporterFor({ account, stream: name }),
-      onResult: (job) => {
-        this.#noteIfMisdirected(account, name, job);
+      results: {
+        runtime: this.#runtime,
+        group,
+        failedResults: this.#failedResults,
+        onResult: (job) => {
+          this.#noteIfMisdirected(account, name, job);
+        },
       },
       pool: this.#pool,
       quota: this.#quota,
