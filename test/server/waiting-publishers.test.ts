@@ -121,7 +121,10 @@ for (const { how, gapsMs, isWaiting } of [
   { how: 'has just connected does not wait', gapsMs: [], isWaiting: false },
   { how: 'pings every second does not wait', gapsMs: [980, 1030], isWaiting: false },
   { how: 'flushes so often that this may hide its pings does not wait', gapsMs: [6000, 200, 700], isWaiting: false },
-  { how: 'pings every six seconds waits, even right after a ping', gapsMs: [6000, 6000], isWaiting: true },
+  { how: 'pings every second does not wait, even after it was blocked', gapsMs: [980, 1030, 6000], isWaiting: false },
+  { how: 'pings every five seconds does not wait', gapsMs: [5010, 5010], isWaiting: false },
+  { how: 'pings every twelve seconds waits, even right after a ping', gapsMs: [12_000, 12_000], isWaiting: true },
+  { how: 'has flushed in quick succession waits after a quiet time', gapsMs: [200, 200, 6000], isWaiting: true },
 ]) {
   test(`a client that ${how}`, async () => {
     const scene = await behind(0.8, pingsAfter(gapsMs));
