@@ -169,8 +169,9 @@ test('a faster reader that stays behind remains connected, but no client waits f
   assert.equal(await trickle(scene, { ms: WRITE_DEADLINE_MS + 2000, writeMs: 1000 }), undefined);
   assert.equal(await waits({ ...scene, publisher: publisher! }), false);
 
-  // Once it has caught up, it may pause again.
+  // Once it has caught up, and the publisher's PING has been answered, it may pause again.
   scene.reader.hold(false);
+  scene.publisher.send('PING\r\n');
   await passSteps(scene.node, 100 * STEP_MS);
   scene.reader.hold(true);
   fill(scene.node, 0.8);

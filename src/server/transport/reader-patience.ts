@@ -13,7 +13,7 @@ import { BACKLOG_BYTES } from '../../base/memory/memory-budget.ts';
 import type { Runtime } from '../../base/runtime.ts';
 import { SHORT_WRITE_DEADLINE_MS, STALL_MS } from '../../base/time-limits.ts';
 import type { ProtocolWriter } from '../../protocol/index.ts';
-import type { ClientInput } from '../../router/index.ts';
+import type { ClientInput, Relief } from '../../router/index.ts';
 import type { ClientMemory } from './client-memory.ts';
 
 interface Reader {
@@ -35,7 +35,7 @@ export class ReaderPatience {
   /** When the reader was first seen behind in a shortage, since its output was last empty. */
   #sinceMs = -Infinity;
   /** Defined while clients wait for this reader. */
-  readonly #reliefs: Record<Wait, Promise<unknown> | undefined> = { full: undefined, brief: undefined };
+  readonly #reliefs: Record<Wait, Promise<Relief> | undefined> = { full: undefined, brief: undefined };
 
   constructor(writer: ProtocolWriter, reader: Reader, context: Context) {
     this.#writer = writer;
@@ -78,7 +78,7 @@ export class ReaderPatience {
     return memory.budget.shares.output.isUsedUp && behindMs < SHORT_WRITE_DEADLINE_MS && !this.#isWriteSlow;
   }
 
-  async #awaitRelief(wait: Wait): Promise<void> {
+  async #awaitRelief(wait: Wait): Promise<Relief> {
     const { runtime, memory } = this.#context;
     const isRelieved = (): boolean => {
       memory.inputHeldBack();
@@ -86,5 +86,6 @@ export class ReaderPatience {
     };
     await waitUntil(runtime, isRelieved, { pollMs: STALL_MS });
     this.#reliefs[wait] = undefined;
+    return { wasInVain: wait === 'full' && (this.#reader.closed || this.#isBehind) };
   }
 }

@@ -134,6 +134,18 @@ scenario('a dead reader does not make a new client with a short ping interval re
   assert.equal(publisher.connections, 1);
 });
 
+scenario('readers that die one after another hold up their publisher only once', SINGLE, async (stage) => {
+  const publisher = patientClient(stage, 'publisher');
+  const second = new Reader(stage);
+  const { healthy } = await twoReaders(stage);
+  flood(publisher);
+  await stage.world.sleep(WRITE_DEADLINE_MS - 1000);
+  second.client.stopReading();
+  for (let at = MESSAGES; at < 2 * MESSAGES; at++) publisher.publish('feed', payloadOf(at));
+  await stage.world.sleep(WRITE_DEADLINE_MS);
+  assert.equal(healthy.count, 2 * MESSAGES);
+});
+
 for (const { keepalive, isWaiting } of [
   { keepalive: 60, isWaiting: true },
   { keepalive: 10, isWaiting: false },
