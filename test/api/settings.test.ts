@@ -100,7 +100,7 @@ test('results need the level at which every node knows them', () => {
   assert.deepEqual(accepted({ results: 'jobs.out.>, jobs.log' }).jobs?.results, ['jobs.out.>', 'jobs.log']);
   assert.match(
     refusal({ results: 'jobs.out' }, { level: LEVEL_OF.resultsFinishJobs - 1 }),
-    /0\.13 or later on all nodes/,
+    /0\.13 or later on all nodes, and that none has hold_apply_level/,
   );
 });
 
