@@ -3,8 +3,8 @@
  * Asynchronous workers send the ack without waiting for the result's answer, and acks take a faster way to the leader.
  *
  * So an ack waits for the result of its own delivery, and for nothing else. It is then dropped unless the result is
- * stored or needless. That also holds for an ack that arrives after a refusal, unless the consumer takes no
- * results: its worker may then have published without the header.
+ * stored or needless. That also holds for an ack that arrives after a refusal, unless the job's stream has answered
+ * that the consumer takes no results: its worker may then have published without the header.
  */
 import { JOB_FINISHED, TAKES_NO_RESULTS } from '../../base/api/api-errors.ts';
 import { Cache } from '../../base/collections/cache.ts';
