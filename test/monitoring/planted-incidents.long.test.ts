@@ -212,6 +212,17 @@ scenario(
   },
 );
 
+scenario('a full stream with a source shows why it refuses', CLUSTER, async (stage) => {
+  const shop = new Shop(stage);
+  await createStream(stage, 'ORIGIN', { subjects: ['ORIGIN.*'] });
+  await shop.publish('ORIGIN.a');
+  await createStream(stage, 'COPY', { discard: 'new', max_msgs: 2, sources: [{ name: 'ORIGIN' }] });
+  await stage.world.sleep(5000);
+  const { stdout } = await shop.run('server check --stream COPY');
+  assert.match(stdout, /publishes refused \S+ ago: maximum messages exceeded/);
+  assert.match(stdout, /Sources\s+and\s+dead\s+letters\s+then\s+continue/);
+});
+
 scenario('a flood is no condition, and the report of connections finds its source', CLUSTER, async (stage) => {
   const shop = new Shop(stage);
   const flooder = stage.client('flooder');

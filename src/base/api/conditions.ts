@@ -43,7 +43,7 @@ export const CONDITIONS = {
     origin_failing: ['bad', '{origin} fails', '{error}Check that the origin of the mirror or source exists, and can be reached.'],
     origin_behind: ['warn', '{origin} is {messages} ahead', 'Copying is slower than publishing. Check the link to the origin.'],
     stream_almost_full: ['bad', '{percent}% full', 'At its limit the stream refuses new messages. Let consumers catch up, or raise the limit.'],
-    publishes_refused: ['warn', 'publishes refused {age} ago: {reason}', 'The stream did not store these messages. Remove the reason, and publish them again.'],
+    publishes_refused: ['warn', 'publishes refused {age} ago: {reason}', 'The stream did not store these messages. Remove the reason. Sources and dead letters then continue by themselves, but clients must publish again.'],
     no_consumer: ['warn', '{jobs} without a consumer', "These jobs match no filter, or a reset has skipped them. Correct the subject or the filter, or reset the consumer to the stream's first sequence."],
     stream_dropped: ['warn', '{what} dropped by {cause}', 'A limit or a rollup has removed schedules, or jobs without a consumer. Publish schedules with `Nats-TTL: never`, and check the filters.'],
   },

@@ -18,8 +18,13 @@ export class PublishReplies {
     this.#domain = domain === undefined || domain === '' ? '' : `"domain":${JSON.stringify(domain)},`;
   }
 
-  error({ code, errCode, description }: ApiError): string {
-    this.#refusals.set(errCode, { description, atUs: this.#runtime.wallUs() });
+  error(error: ApiError): string {
+    this.#refusals.set(error.errCode, { description: error.description, atUs: this.#runtime.wallUs() });
+    return this.unrecordedError(error);
+  }
+
+  /** Like `error`, but leaves `refusals` as they are. */
+  unrecordedError({ code, errCode, description }: ApiError): string {
     const error = JSON.stringify({ code, err_code: errCode, description });
     return `{"error":${error},"stream":${this.#stream},"seq":0}`;
   }
