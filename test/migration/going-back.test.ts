@@ -252,6 +252,10 @@ for (const variable of ['PEER', 'OLD_PEER']) {
       const { stderr } = await tool.run(shellWords('stream edit JOBS --max-msgs 2'));
       assert.equal(stderr.includes('not done without --force'), variable === 'OLD_PEER');
       assert.match((await tool.run(shellWords('stream info JOBS --json'))).stdout, /"messages": 5,/);
+
+      // Each version trims a stream that is above its limit once it discards old messages.
+      assert.equal((await tool.run(shellWords('stream edit JOBS --max-msgs 2 --force'))).code, 0);
+      assert.match((await tool.run(shellWords('stream edit JOBS --discard old'))).stderr, /not done without --force/);
     }),
   );
 }

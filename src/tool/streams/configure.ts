@@ -117,7 +117,8 @@ export async function editStream(
   const changes = differences(before, after);
   await context.output.say(changes.length === 0 ? 'Nothing changes.\n' : differencesText(changes));
   // Older versions of nats-server trim a stream to a lower limit whatever its discard policy.
-  const policy = (await context.api()).isBefore(KEEPS_EXCESS_SINCE) ? { discard: 'old' } : {};
+  const mayTrim = after.discard === 'new' && (await context.api()).isBefore(KEEPS_EXCESS_SINCE);
+  const policy = mayTrim ? { discard: 'old' } : {};
   const edit = { kind: 'stream', config: { ...after, ...policy } } as const;
   const plan = { stream: before.name, edit, info: { ...info, config: { ...before, ...policy } }, force };
   if (dryRun) {
