@@ -30,7 +30,7 @@ export const ISOLATION: IsolationRule = {
   section: topLevel,
   kept: `${LIMIT_NAMES.join(' ')} tls allow_non_tls server_tags server_metadata feature_flags console mappings
     authorization accounts system_account no_system_account no_auth_user auth_callout
-    operator trusted resolver resolver_preload resolver_pinned_accounts default_sentinel
+    operator trusted resolver resolver_preload resolver_pinned_accounts default_sentinel allowed_algorithms
     debug trace trace_verbose trace_headers max_traced_msg_len log_format logtime logtime_utc
     http_allowed_origins prof_port connect_error_reports write_timeout`,
   cut: `server_name host port listen client_advertise http http_port https https_port http_base_path
@@ -51,7 +51,7 @@ export const ISOLATION: IsolationRule = {
     leafnodes: {
       section: leafNodes,
       kept: `listen host port tls authorization no_advertise compression min_version isolate_leafnode_interest
-        reconnect dial_timeout write_deadline write_timeout`,
+        reconnect dial_timeout write_deadline write_timeout ping_interval ping_max`,
       cut: 'remotes advertise',
     },
     mqtt: {
