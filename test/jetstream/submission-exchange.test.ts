@@ -27,6 +27,7 @@ class Link {
       node,
       pendingTraffic: () => 0,
       calls: { serve: () => undefined } as unknown as ClusterNode['calls'],
+      leaders: { termOf: () => 1 } as unknown as ClusterNode['leaders'],
       onTraffic: (kind: TrafficKind, listener) => {
         this.#listeners.set(`${node} ${kind}`, listener);
       },

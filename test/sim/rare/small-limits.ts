@@ -114,7 +114,7 @@ export const SMALL_LIMITS: Readonly<Record<string, Readonly<Record<string, numbe
   'stream/expiry/expiry-index.ts': { MAX_BLOCKS: 1 },
   'stream/publish/dedupe-window.ts': { FREED_PER_ENTRY: 1, FIRST_ENTRIES: 1 },
   'stream/publish/id-keeper.ts': { MIN_IDS: 2 },
-  'stream/publish/proposer.ts': { MAX_BATCH_BYTES: 256, MAX_OPERATIONS_PER_WRITE: 1 },
+  'stream/publish/proposer.ts': { MAX_BATCH_BYTES: 256, MAX_ENTRIES_PER_WRITE: 1 },
   'stream/records/needed-records.ts': { MANY_STUBS: 2 },
   'stream/records/read-ahead.ts': { FIRST_BYTES: 128, MAX_BYTES: 512, MAX_RECORDS: 2 },
   'stream/records/read-budget.ts': { MAX_LOADS: 1 },
