@@ -161,6 +161,26 @@ for (const { keepalive, isWaiting } of [
   });
 }
 
+scenario(
+  'a device that has waited for a dead reader waits for another reader after its next ping',
+  { ...SINGLE, ...THIRD_TIER, mqtt: '' },
+  async (stage) => {
+    const device = await connect(stage, 'device', { keepalive: 60 });
+    const { healthy } = await twoReaders(stage);
+    for (let at = 0; at < MESSAGES; at++) device.send('feed', payloadOf(at));
+    await expectAll(stage, 2 * WRITE_DEADLINE_MS, healthy);
+
+    device.wire.send({ cmd: 'pingreq' });
+    await device.next('pingresp');
+    healthy.client.stopReading();
+    for (let at = MESSAGES; at < 2 * MESSAGES; at++) device.send('feed', payloadOf(at));
+    await stage.world.sleep(7000);
+    healthy.client.resumeReading();
+    await stage.world.sleep(2000);
+    assert.equal(healthy.count, 2 * MESSAGES);
+  },
+);
+
 scenario('a leaf link does not wait for a dead reader', { ...SINGLE, ...HUB, ...THIRD_TIER }, async (stage) => {
   const publisher = patientClient(stage, 'publisher', { node: startEdge(stage.world, 'west') });
   await createStream(stage, 'OTHER');
