@@ -227,7 +227,7 @@ export interface ConnectionRow extends Ranked {
   /** Messages per second, only in the list. Missing at the first look. */
   readonly inRate?: number;
   readonly outRate?: number;
-  /** The same in bytes. Servers of 0.12.0 don't send them. */
+  /** Bytes per second. Servers of 0.12.0 don't send them. */
   readonly inByteRate?: number;
   readonly outByteRate?: number;
   readonly isSlow: boolean;

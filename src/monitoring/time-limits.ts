@@ -16,7 +16,7 @@ export const STUCK_AFTER_S = 60;
 export const HELD_LONG_S = 300;
 /** For so long after a drop, its consumer counts as in trouble. The alert uses the same time. */
 export const RECENT_DROP_S = 900;
-/** For so long after it has refused a publish, a stream says why. */
+/** How long a stream reports the reason after it has refused a publish. */
 export const RECENT_REFUSAL_S = 300;
 /** The alert uses the same time. */
 export const CERTIFICATE_NOTICE_S = 14 * 86_400;

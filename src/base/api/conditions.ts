@@ -93,7 +93,7 @@ export function condition<Code extends ConditionCode>(
 
 const ORDER: Readonly<Record<Severity, number>> = { bad: 0, warn: 1, note: 2 };
 
-/** Leaves out what is no condition, and keeps the order among equally severe ones. */
+/** Sorts conditions by severity, and keeps the order of equally severe ones. Skips `false` and `undefined`. */
 export function worstFirst<C extends Condition>(candidates: readonly (C | false | undefined)[]): C[] {
   return candidates
     .filter((each) => each !== false && each !== undefined)

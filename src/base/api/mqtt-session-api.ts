@@ -26,7 +26,7 @@ export interface MqttSessionCounts {
   readonly account: string;
   readonly connected: number;
   readonly absent: number;
-  /** The abandoned ones among the absent, and the longest of their absences, or 0. */
+  /** How many of the absent sessions are abandoned, and the longest of their absences, or 0. */
   readonly abandoned: number;
   readonly abandonedForMs: number;
 }

@@ -45,7 +45,7 @@ export function time(moment: string | number): string {
   return isToday ? clock : `${date.toLocaleDateString()} ${clock}`;
 }
 
-/** Says what a list has: `some`, or `none` only if that is certain. `doubt`: why rows may be missing. */
+/** Returns a list's caption: `some`, or `none` if the list is certainly empty. `doubt`: why rows may be missing. */
 export function listCaption(
   { total, doubt }: { readonly total: number; readonly doubt: string | undefined },
   some: string,

@@ -5,7 +5,7 @@ import { countOf } from './format.ts';
 import { act, changeCount } from './server.ts';
 
 export const PAGE_SIZE = 25;
-/** The server ends a page after a bounded search, even if that found nothing. So many such pages are read in a row. */
+/** The server ends a page after a bounded search, even if that found nothing. The list reads this many in a row. */
 const MAX_EMPTY_PAGES = 4;
 /** The conditions of a stream under which newer messages than its own may exist. */
 const OUTDATING = new Set(['no_leader', 'leader_silent', 'mirror_stopped', 'origin_failing', 'origin_behind']);

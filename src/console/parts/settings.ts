@@ -6,7 +6,7 @@ export interface Setting {
   readonly title: string;
   /** Name of the JSON field. One that begins with `millrace.` is a key of the metadata. */
   readonly key: string;
-  /** Without it the value is text. `filters` is a list, which is in the field `filter_subjects` if it has several. */
+  /** Undefined: the value is text. `filters` is a list, which is in the field `filter_subjects` if it has several. */
   readonly kind?: 'list' | 'filters' | 'number' | 'bytes' | 'duration';
   readonly choices?: readonly string[];
   /** Shown in the empty field: the default, or an example. */

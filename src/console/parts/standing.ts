@@ -6,9 +6,9 @@ import { tie } from './identity.ts';
 import { view } from './server.ts';
 
 export class Standing {
-  /** Belongs beside the page's title. */
+  /** The page puts the chips beside its title. */
   readonly chips = element('span');
-  /** Belongs below it. */
+  /** The page puts the advice below its title. */
   readonly advice = element('div', {}, element('p', { class: 'faint' }, 'Loading …'));
 
   /** `whenNone`: the word for a subject without conditions. */

@@ -33,7 +33,7 @@ export class DropCounter implements DropListener {
   /** The messages since the last `settle`: all of them, and by the filtered consumers that they match. */
   #seqs: number[] = [];
   readonly #matching = new Map<readonly Registration[], number[]>();
-  /** The jobs among them that no durable consumer with a matching filter has, or has yet to reach. */
+  /** The jobs in `#seqs` that no durable consumer with a matching filter has, or has yet to reach. */
   #unclaimed: number[] = [];
   /** Every durable consumer has finished the messages below this sequence. Undefined after `settle`. */
   #finishedBelow: number | undefined;
@@ -198,7 +198,7 @@ function reachedBy(state: ReplicatedConsumer): number {
   return Math.max(state.deliveredStreamSeq, leftOutThrough);
 }
 
-/** Counts those that the consumer has not reached yet. */
+/** Counts the messages in `matching` that the consumer has not reached yet. */
 function countAhead(state: ReplicatedConsumer, matching: Seqs): number {
   const from = positionOf(matching, reachedBy(state) + 1);
   const mayTrackAhead = state.jobs !== undefined && state.tracksBelow(matching.at(-1)! + 1);

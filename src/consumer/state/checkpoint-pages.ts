@@ -112,7 +112,7 @@ export class CheckpointPages {
     this.#toEncode.clear();
     const large: ReplicatedConsumer[] = [];
     for (const consumer of this.#frozen.changed) {
-      // Only a changed consumer has one. Its next drop then opens another, and marks it as changed again.
+      // Only a changed consumer has an open count. Its next drop opens another, and marks it as changed again.
       consumer.openCount?.close();
       if (consumer.pending.size + consumer.exhausted.size > MANY_TRACKED) large.push(consumer);
       else this.#toEncode.add(consumer);

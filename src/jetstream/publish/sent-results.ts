@@ -45,7 +45,7 @@ interface Sent {
 
 /** A message whose answer concerns `sent`. Only success of the last one is success of the whole. */
 export interface WatchedPublish {
-  /** Its position in its submission. */
+  /** The message's position in its submission. */
   ordinal: number;
   readonly sent: Sent;
   readonly isInBatch: boolean;
@@ -91,7 +91,7 @@ export class SentResults {
     return headersEnd - headersStart >= MIN_HEADERS_BYTES;
   }
 
-  /** Pass what it returns to `answered`, with the others of its submission. */
+  /** The caller passes the returned value to `answered`, with the other watched publishes of the same submission. */
   watch({ buffer, headersStart, headersEnd }: Publication): WatchedPublish | undefined {
     HEADERS.scan(buffer, headersStart, headersEnd);
     const job = HEADERS.text(EXPECTED_JOB);

@@ -15,7 +15,7 @@ export function consumerConditions(load: ConsumerLoad, nowUs: number, stranded: 
   if (load.isAbsentDevice) return [];
   const { jobs, dropped, exhausted, unreadableSeq: seq, unmatchedFilter: filter } = load;
   const { unmatched = 0, consumerCount = 0 } = stranded ?? {};
-  // The filter that is mistyped is that of the only consumer, or perhaps that of one which gets no jobs.
+  // If jobs match no filter, a consumer is suspected of a mistyped one if it is the only consumer, or gets no jobs.
   const isIdle = load.deliveries === 0 || nowUs - load.deliveredUs >= STUCK_AFTER_S * 1e6;
   const missesJobs = unmatched > 0 && load.pending === 0 && (consumerCount === 1 || isIdle);
   return worstFirst([

@@ -41,7 +41,7 @@ const ORIGIN_BYTES = 3 * (SERIES_BYTES + 56);
  * new series in Prometheus.
  */
 const INCUMBENT_WEIGHT = 2;
-/** Added to the weight of those with conditions, so that they come before the busiest. */
+/** Added to the weight of a stream or consumer with a condition, so that it comes before the busiest. */
 const TROUBLE = 1e12;
 
 type Labels = Readonly<Record<string, string>>;
