@@ -7,7 +7,7 @@ import { PATIENT } from '../harness/patience.ts';
 import { startServers } from '../harness/server-process.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { answer, button, follow, isRefused, item, logIn, openDialog, scene, sees } from './console-stage.ts';
-import { shows, takeJob, withPage, WORKER } from './console-stage.ts';
+import { insist, shows, takeJob, withPage, WORKER } from './console-stage.ts';
 
 scene('an edit of a stream changes only its own fields, and refuses one that was changed meanwhile', async (s) => {
   const { page, jsm, visit } = s;
@@ -16,6 +16,7 @@ scene('an edit of a stream changes only its own fields, and refuses one that was
   await openDialog(page, page, 'Edit …');
   await jsm.streams.update('EDIT', { subjects: ['edit.a', 'edit.b'], metadata: { owner: 'me' } });
   await answer(page, 'Save', { 'Maximum age': '30s' });
+  await insist(page, 'Save');
   await sees(page, 'its duplicate window is shortened');
   const { config } = await jsm.streams.info('EDIT');
   assert.deepEqual([config.subjects, config.metadata?.['owner'], config.max_age], [['edit.a', 'edit.b'], 'me', 30e9]);

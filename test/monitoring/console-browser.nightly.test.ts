@@ -91,6 +91,7 @@ async function changeStreams(page: Page): Promise<void> {
   await page.getByRole('row', { name: 'orders.new 3' }).waitFor();
   await button(page, 'Edit …').click();
   await answer(page, 'Save', { 'Maximum age': '7d' });
+  await insist(page, 'Save');
   await shows(page, 'max_age', '7d');
   await button(page, 'Purge …').click();
   await answer(page, 'Delete messages', { 'Name of the stream': 'ORDERS' });
