@@ -24,9 +24,9 @@ async function crowdTheLock(stage: Stage): Promise<Client> {
   const editor = stage.client('editor', { node: client.node, stays: true });
   for (let number = 0; number < CALL_DEADLINE_MS / SYNC_MS / 2; number++)
     void patiently(editor, 'STREAM.UPDATE.OTHER', { name: 'OTHER', description: `${number}` });
-  // An edit that began in time holds the lock for as long as its disk takes.
+  // An edit that began in time holds the lock for as long as its disk takes, which varies around `syncMs`.
   void stage.world.sleep(1000).then(async () => {
-    client.node.volume.syncMs = CALL_DEADLINE_MS;
+    client.node.volume.syncMs = 2 * CALL_DEADLINE_MS;
     await stage.world.sleep(1000);
     client.node.volume.syncMs = 1;
   });
