@@ -70,7 +70,8 @@ test('a cluster is upgraded, kept at its level, taken back, upgraded again and l
     await site.reload();
     await replaceAll(MILLRACE);
     await expectLevel(first, OLDEST_PEER_LEVEL, [{ node: holder.name, reason: 'setting' }]);
-    assert.match(await site.tool('app', 'server check'), /apply level +warning +9; .* because n2 has hold_apply_level/);
+    const held = new RegExp(`apply level +warning +${OLDEST_PEER_LEVEL}; .* because n2 has hold_apply_level`);
+    assert.match(await site.tool('app', 'server check'), held);
     const metrics = await (await site.get(first, '/metrics')).text();
     assert.match(metrics, /^millrace_apply_level_held\{node="n2",reason="setting"\} 1$/m);
 
