@@ -25,6 +25,7 @@ const ONLY_SIMULATED = [
   'MillraceMessagesDropped',
   'MillraceJobHeld',
   'MillraceMessagesWait',
+  'MillraceCondition',
   'MillraceTargetMissing',
   'MillraceMemoryCritical',
   'MillraceMemoryHigh',
