@@ -19,7 +19,13 @@ const OUTSIDE = /^(conformance|launcher|auth|tool)\/.*\.test\.ts$/;
 const INSIDE =
   /^(auth\/(permissions\/|claims-download)|conformance\/(compatibility-page|simulated)|tool\/(documentation|expressions|keep-alive|output|parse|send-archive|units)\.)/;
 /** Tests that expect what the changelog names as changed: each one's file, and the beginning of its title. */
-const OUTDATED: readonly (readonly [file: string, title: string])[] = [];
+const OUTDATED: readonly (readonly [file: string, title: string])[] = [
+  // An edit that may remove messages asks first, and says what stays.
+  ['tool/backup-chains.nightly', 'an edit warns that interest retention removes messages'],
+  ['tool/streams.long', 'edit says what a lower limit removes'],
+  // It waits for apply level 10.
+  ['tool/incidents.long', 'a queue that would drop jobs gets warnings'],
+];
 /** The same for scenarios of conformance, by their whole titles. */
 const OUTDATED_SCENARIOS: readonly string[] = [];
 /** The modules through which tests run the command line and the launcher in their own process. */

@@ -45,6 +45,8 @@ export const SESSION: readonly Step[] = [
     consumer next S C --term
     consumer sub S C --count 1
     consumer info S C
+    consumer next S C --no-ack
+    consumer jobs S C
     consumer ls S
     consumer report S
     consumer find S
@@ -151,8 +153,10 @@ export const SESSION: readonly Step[] = [
     server report accounts
     server report health
     server report routes
+    server report busy
     server report cpu
     server report mem
+    server profile n1 --duration 100ms
     server watch servers --count 1
     server watch jetstream --count 1
     server watch connections --count 1

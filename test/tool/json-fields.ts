@@ -53,7 +53,7 @@ function documentsOf(stdout: string): unknown[] {
 async function printedBy(binary: string, steps: readonly Step[]): Promise<Set<string>> {
   const fields = new Set<string>();
   const failures: string[] = [];
-  await withServers({ nodes: 3, binary, config: CONFIG, mqtt: '' }, async ({ first }) => {
+  await withServers({ nodes: 3, binary, config: CONFIG, mqtt: 'max_session_expiry: "720h"' }, async ({ first }) => {
     const cwd = temporaryDirectory('json-fields');
     writeFileSync(join(cwd, 'file'), 'content');
     const env = { ...process.env, MILLRACE_URL: first.url, NATS_TIMEOUT: '30s', XDG_CONFIG_HOME: cwd };
