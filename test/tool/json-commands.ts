@@ -200,5 +200,5 @@ export const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     server set-aside rm`),
 };
 
-/** Fields that are there only at times, such as the lag of a replica. */
-export const UNSTEADY = /\.(lag|offline): /;
+/** Fields that are there only at times, such as the lag of a replica, or the rows for one second's traffic. */
+export const UNSTEADY = /\.(lag|offline): |^server report busy .*\[\]/;
