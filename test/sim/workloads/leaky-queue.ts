@@ -23,19 +23,19 @@ import type { Stage, Workload } from '../stage.ts';
 const CONSUMER = 'LEAKY.work';
 const MAX_AGE_MS = 2000;
 
-/** What one replica held and had counted after an entry. */
+/** The messages that one replica held after an entry, and the drops that it had counted. */
 interface Books {
   readonly live: readonly number[];
   readonly lastSeq: number;
   readonly dropped: number;
 }
 
-/** What one entry has done on one replica. */
+/** The effect of one entry on one replica. */
 interface Change {
   readonly node: string;
   readonly index: LogIndex;
   readonly gone: readonly number[];
-  /** Those of `gone` for which no worker had sent an ack or a termination. */
+  /** The jobs in `gone` for which no worker had sent an ack or a termination. */
   readonly unfinished: readonly number[];
   /** Negative if the leader has taken back drops of jobs that were finished in time. */
   readonly counted: number;
